@@ -381,25 +381,6 @@ static void text_step(const struct cluster *c)
 	buf_finish(&b);
 }
 
-/* Which format homes have; and which nodes must be updated before they can have a newer one. */
-static void text_format(const struct cluster *c)
-{
-	unsigned format = directory_format(c->health.directory), awaited = 0;
-	struct buf b;
-
-	buf_init(&b, TABLE_MAX);
-	buf_printf(&b, "Mail is stored in format %u", format);
-	for (size_t i = 0; format < FORMAT_MAX && i < c->n_members; i++) {
-		if (!directory_awaits(c->health.directory, &c->members[i].node, c->health.now_s))
-			continue;
-		buf_puts(&b, awaited++ ? ", " : ", until these nodes are upgraded: ");
-		printable_put(&b, c->members[i].node.name);
-	}
-	buf_puts(&b, ".\n");
-	c->ctx->out(c->ctx, buf_view(&b));
-	buf_finish(&b);
-}
-
 /* Returns the text of that key in the member's report, or NULL. */
 static const char *reported(const struct member *m, const char *key)
 {
@@ -421,10 +402,10 @@ static void text_versions(const struct cluster *c)
 			buf_puts(&b, ", commit ");
 			printable_put(&b, view_str(commit));
 		} else {
-			buf_puts(&b, " has not reported its version (not connected, a laptop, or release 0.1.0)");
+			buf_puts(&b, " has not reported its version (not connected, or a laptop)");
 		}
-		if (c->verbose)
-			buf_printf(&b, m->node.speaks > 1 ? "; reads formats 1 to %u" : "; reads format %u", m->node.speaks);
+		if (c->verbose && version)
+			buf_printf(&b, "; reads formats 1 to %u", FORMAT_MAX);
 		buf_puts(&b, ".\n");
 	}
 	c->ctx->out(c->ctx, buf_view(&b));
@@ -450,7 +431,7 @@ static void text_cluster(const struct cluster *c)
 	text_notes(c);
 	text_step(c);
 	placement_status_print(c->ctx, c->health.directory);
-	text_format(c);
+	command_out(c->ctx, "Mail is stored in format %u.\n", FORMAT_MAX);
 	text_versions(c);
 	if (!c->health.status.running)
 		command_out(c->ctx, "This node is not running; the table shows its stored list of members.\n");
@@ -549,7 +530,7 @@ static json_t *json_member(const struct cluster *c, const struct member *m)
 	set(json, "id", json_string(node_hex(&m->node.id).s));
 	set(json, "self", json_boolean(m->self));
 	set(json, "thin", json_boolean(m->node.thin));
-	set(json, "format", json_integer(m->node.speaks));
+	set(json, "format", json_integer(FORMAT_MAX));
 	set(json, "lane", json_integer(m->node.lane));
 	set(json, "lanes", json_lanes(lanes, directory_own_lanes(c->health.directory, &m->node, lanes)));
 	set(json, "used", json_lanes(lanes, directory_used_lanes(&m->node, lanes)));
@@ -570,7 +551,7 @@ static void print_json(const struct cluster *c)
 	for (size_t i = 0; i < c->n_members; i++)
 		(void)json_array_append_new(nodes, json_member(c, &c->members[i]));
 	set(json, "running", json_boolean(c->health.status.running));
-	set(json, "format", json_integer(directory_format(c->health.directory)));
+	set(json, "format", json_integer(FORMAT_MAX));
 	set(json, "trouble", health_sentence_json(health_node_error(&c->health)));
 	set(json, "in_step", c->compares ? json_boolean(c->step.is_everywhere) : json_null());
 	set(json, "nodes", nodes);

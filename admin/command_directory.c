@@ -136,7 +136,7 @@ static int run_domain_add(struct command_ctx *ctx, const struct command_args *ar
 	struct view alias_of = VIEW_NONE;
 	struct failure why;
 
-	if (args->alias_of && alias_check_primary(ctx, args->alias_of, &alias_of, &why) != FAIL_NONE)
+	if (args->alias_of && alias_check_primary(args->alias_of, &alias_of, &why) != FAIL_NONE)
 		return command_refused(ctx, &why);
 	return change_domain(ctx, DIRECTORY_DOMAIN_ADD, args->words[0], alias_of);
 }
@@ -428,7 +428,7 @@ static int retire_removed_user(struct command_ctx *ctx, const char *name)
 {
 	struct directory_op op = { .kind = DIRECTORY_USER_RETIRE, .name = view_str(name) };
 	struct directory *d = ctx->host->directory(ctx->host);
-	const bool is_due = directory_format(d) >= USER_RENAME_FORMAT && !user_is_retired(d, op.name);
+	const bool is_due = !user_is_retired(d, op.name);
 
 	directory_unref(&d);
 	return is_due ? change_for_removal(ctx, &op) : COMMAND_DONE;
@@ -462,8 +462,6 @@ static void note_remains(struct command_ctx *ctx, const char *ref)
 			command_err(ctx, "note: the user's laptop is still a member; once the log says purged-everywhere, run: %s cluster remove %.*s\n",
 				    called(), VIEW_FMT(n.name));
 	note_unreached(ctx, d);
-	if (directory_format(d) < USER_RENAME_FORMAT)
-		command_err(ctx, "note: before you give this address to someone else, upgrade all nodes and repeat this command\n");
 	buf_finish(&key);
 	directory_unref(&d);
 }

@@ -4,8 +4,6 @@
 
 #include "mailbox/directory.h"
 
-#define FORMAT_ALIAS_RULES 6u
-
 /* Lends the alias with exactly this stored name, or NULL. */
 const struct record *alias_named(const struct directory *d, struct view name);
 

@@ -181,8 +181,6 @@ static enum fail set_limits(struct directory_apply *a, const struct record *was,
 
 	if (f == FAIL_NONE)
 		f = check_limit(op->quota_messages, "the number of messages", why);
-	if (f == FAIL_NONE && op->holders.len > 0)
-		f = placement_check_format(a->next, why);
 	if (f != FAIL_NONE)
 		return f;
 	next = with_limit(a, record_ref((struct record *)was), QUOTA_STORAGE_KEY, op->quota_storage);

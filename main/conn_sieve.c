@@ -89,18 +89,6 @@ static void host_submit(struct sieved_host *h, struct op *op)
 	keeper_submit(worker_user_keeper(c->user), op, &o->wait);
 }
 
-/* The first release rejects accounts that contain tables (docs/internals/format.md). */
-static enum fail host_may_store(struct sieved_host *h, struct failure *why)
-{
-	struct directory *d = node_directory(conn_of(h)->worker->node);
-	bool may = directory_format(d) >= 2;
-
-	directory_unref(&d);
-	return may ? FAIL_NONE
-		   : fail_with(why, FAIL_LATER,
-			       "some nodes run an older version that cannot store scripts; upgrade all nodes");
-}
-
 /* The session type. ------------------------------------------------------------------------------------------------ */
 
 static void create(struct conn *c)
@@ -114,7 +102,6 @@ static void create(struct conn *c)
 		.source = host_source,
 		.warm = host_warm,
 		.submit = host_submit,
-		.may_store = host_may_store,
 	};
 	c->sieved = sieved_session_create(&c->sieved_host, &peer, n->clock, n->rng);
 	sieved_session_greet(c->sieved, &c->out);

@@ -328,7 +328,7 @@ static void follow_store(void *ctx)
 	read_table(s); /* after the peers were asked, so that it has what they have sent */
 	l->has_synchronized = is_current;
 	decide_retention(s, has_peers);
-	if (is_current && !l->is_unreadable && directory_format(d) >= 2 && !atomic_load(&s->node.draining))
+	if (is_current && !l->is_unreadable && !atomic_load(&s->node.draining))
 		is_reported = report(s);
 	if (l->is_unreadable)
 		account_index_note_unreadable(s->host.accounts, CLUSTER_HOME);

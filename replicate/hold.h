@@ -7,7 +7,6 @@
 
 #include "mailbox/mailbox.h"
 
-#define HOLD_FORMAT    4u          /* the first format in which a node can be thin */
 #define HOLD_NAMES_MAX 64u         /* in each list; ours */
 #define HOLD_ALWAYS    254u        /* the rank of a collection, which is held whole and never evicted */
 #define HOLD_SKIPPED   255u        /* the rank of a skipped mailbox */

@@ -58,7 +58,7 @@ bool peers_leaves_bodies(const struct peers *p)
 {
 	struct peer_member me;
 
-	return p->hold.is_thin && p->o.host->member(p->o.host, &p->o.me, &me) && me.format >= HOLD_FORMAT &&
+	return p->hold.is_thin && p->o.host->member(p->o.host, &p->o.me, &me) &&
 	       (me.limited || backlog_count(&p->handover) == 0);
 }
 

@@ -94,8 +94,8 @@ void peers_destroy(struct peers **p);
 /* Whether jobs are under way: destroy waits for none of them, its caller does. */
 bool peers_is_idle(const struct peers *p);
 
-/* True if this node may lack bodies on purpose: its policy is thin and the cluster has HOLD_FORMAT, or that was so and
- * not all bodies are back yet.  Links end when this changes.  Other threads ask objstore_is_promisor. */
+/* True if this node may lack bodies on purpose: its policy is thin, or it was and not all bodies are back yet.
+ * Links end when this changes.  Other threads ask objstore_is_promisor. */
 bool peers_is_thin(const struct peers *p);
 /* Returns the number of sealed accounts that have kept this server from becoming thin for some seconds.  Any thread. */
 size_t peers_overdue_handover(const struct peers *p);

@@ -6,11 +6,8 @@
 #include "mailbox/users/gradual_migration.h"
 #include "queue/route.h"
 #include "services/system/cluster_table.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
-
-#define FORMAT_MIGRATION 5u /* an older node would refuse the old server's recipients */
 
 struct login_ports {
 	unsigned implicit_tls, starttls;
@@ -83,15 +80,14 @@ static enum fail read_route(struct old_server_change *c, struct failure *why)
 	const struct view name = read_word(c, c->args->migration.via);
 	struct record *record = NULL;
 	struct route route = { 0 };
-	enum fail f;
+	enum fail f = FAIL_NONE;
 
 	if (is_none(name)) {
 		c->server = (struct old_server){ 0 };
 		return FAIL_NONE;
 	}
-	f = format_check_builds(c->ctx->host, FORMAT_MIGRATION, "--unknown-via", why);
 	(void)cluster_table_await(c->ctx->host, command_cancel(c->ctx), ROUTES_TABLE);
-	if (f == FAIL_NONE && route_name_is_valid(name))
+	if (route_name_is_valid(name))
 		f = cluster_table_read_record(c->ctx->host, ROUTES_TABLE, name, &record, why);
 	if (f == FAIL_NONE && !(record && route_read(record, &route)))
 		f = fail_with(why, FAIL_NOTFOUND,

@@ -54,11 +54,8 @@ static enum sieved_run answer_room(struct sieved_session *s, enum fail f, struct
 static enum fail check_room(struct sieved_session *s, struct view name, struct view text, struct failure *why)
 {
 	struct table_records all;
-	enum fail f = s->host->may_store(s->host, why);
+	enum fail f = read_all(s, &all, why);
 
-	if (f != FAIL_NONE)
-		return f;
-	f = read_all(s, &all, why);
 	if (f == FAIL_NONE)
 		f = script_check_new(&all, name, text, why);
 	table_records_finish(&all);

@@ -28,8 +28,6 @@ struct sieved_host {
 	void (*warm)(struct sieved_host *h);
 	/* Takes ownership of the op and makes it durable, then calls sieved_session_op_done. */
 	void (*submit)(struct sieved_host *h, struct op *op);
-	/* Checks that scripts may be stored.  FAIL_LATER: some nodes run an older version. */
-	enum fail (*may_store)(struct sieved_host *h, struct failure *why);
 };
 
 struct sieved_peer {

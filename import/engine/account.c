@@ -329,23 +329,18 @@ uint64_t import_guid_for(const struct import *i, struct view name, uint32_t uid,
 	return short_guid(&guid);
 }
 
-/* The account gets the cluster's format before its next change.  If it
- * has been sealed since it was last loaded, the node seals the message later, like older mail. */
+/* If the account has been sealed since it was last loaded, the node seals the message later, like older mail. */
 enum fail import_make_form(struct import *i, struct view octets, struct parts **out, struct failure *why)
 {
-	struct node_host *host = i->host;
-	struct directory *d = host->directory(host);
-	const unsigned format = directory_format(d);
 	struct age_key key;
 	const enum fail f = i->home ? seal_current_key(i->home, &i->source.source, &key, why) : FAIL_NOTFOUND;
 	struct parse_scope scope;
 
-	directory_unref(&d);
 	parse_scope_enter(&scope, i->user);
 	if (f == FAIL_NONE)
-		*out = pieces_seal(octets, &key, host->rng);
+		*out = pieces_seal(octets, &key, i->host->rng);
 	else if (f == FAIL_NOTFOUND)
-		*out = format >= FORMAT_PARTS ? pieces_cut(octets) : NULL;
+		*out = pieces_cut(octets);
 	parse_scope_leave(&scope);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }

@@ -170,10 +170,7 @@ static enum fail run(struct upload_run *r, struct failure *why)
 
 	if (!directory_user(d, r->u->user, &user))
 		f = fail_with(why, FAIL_REFUSED, "this user no longer exists");
-	else if (node_host_check_home(host, why) != FAIL_NONE)
-		f = fail_with(why, FAIL_LATER,
-			      "mail cannot be imported until the administrator has upgraded all nodes");
-	if (f == FAIL_NONE)
+	else
 		f = import_begin(&r->import, d, why);
 	directory_unref(&d);
 	report_skipped(r);

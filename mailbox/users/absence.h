@@ -12,7 +12,6 @@
 
 #define ABSENCE_KEY       "absence"
 #define ABSENCE_REPLY_MAX 8192u /* bytes; ours */
-#define FORMAT_ABSENCE    6u
 
 struct absence {
 	int64_t first_s, last_s;    /* both included; 0: no bound */

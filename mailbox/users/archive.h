@@ -11,7 +11,6 @@
 
 #define ARCHIVE_KEY        "copy-to"
 #define FORMER_ARCHIVE_KEY "each-former-archive"
-#define FORMAT_ARCHIVE     6u
 
 /* True if any domain has an archive. */
 bool archive_is_used(const struct directory *d);

@@ -20,7 +20,6 @@
 #define GROUP_SENDERS_KEY "senders"
 #define GROUP_LIST_KEY    "list"
 #define GROUP_OWNER_KEY   "owner"
-#define FORMAT_GROUPS     6u
 
 /* Lends the alias with that very name; NULL if there is none. */
 const struct record *directory_alias(const struct directory *d, struct view typed);

@@ -98,7 +98,5 @@ struct placement_edit {
 
 /* True if PLACE_REPLACE would start a move. */
 bool placement_needs_replacement(const struct directory *d, const struct record *user);
-/* FAIL_LATER: some nodes run a release that knows no placement. */
-enum fail placement_check_format(const struct directory *d, struct failure *why);
 
 #endif

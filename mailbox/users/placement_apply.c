@@ -8,14 +8,6 @@
 
 #include "lib/base/banned.h"
 
-enum fail placement_check_format(const struct directory *d, struct failure *why)
-{
-	if (directory_format(d) >= FORMAT_PLACEMENT)
-		return FAIL_NONE;
-	return fail_with(why, FAIL_LATER,
-			 "some nodes run an older version that cannot place users; upgrade them first");
-}
-
 /* Choosing. -------------------------------------------------------------------------------------------------------- */
 
 /* Finds the server with the fewest users among those that accept more and are not in `taken`. */
@@ -215,7 +207,7 @@ static enum fail edit_user(struct directory_apply *a, struct record **r, const s
 
 enum fail directory_place(struct directory_apply *a, struct failure *why)
 {
-	enum fail f = placement_check_format(a->next, why);
+	enum fail f = FAIL_NONE;
 
 	assert(a->op->n_edits > 0 && a->op->n_edits <= PLACEMENT_EDITS_MAX);
 	buf_printf(&a->subject, "place %.*s", VIEW_FMT(a->op->edits[0].user));
@@ -257,10 +249,8 @@ enum fail directory_node_drain(struct directory_apply *a, struct failure *why)
 	static const char *const words[] = { [DRAIN_NONE] = "no", [DRAIN_STARTED] = "started", [DRAIN_DONE] = "done" };
 	struct directory_node n;
 	struct record *r;
-	enum fail f = placement_check_format(a->next, why);
+	enum fail f = find_server(a->next, &a->op->id, &n, why);
 
-	if (f == FAIL_NONE)
-		f = find_server(a->next, &a->op->id, &n, why);
 	if (f == FAIL_NONE)
 		f = check_drain(a, &n, why);
 	if (f != FAIL_NONE)

@@ -49,8 +49,7 @@ struct op *sent_policy_note_pop3(const struct directory *d, struct view user, co
 	struct buf value;
 	struct op *op;
 
-	if (!quota_is_set(&limit) || directory_format(d) < FORMAT_SENT_POLICY ||
-	    has_pop3_login(h, now_s, POP3_RENEWED_S))
+	if (!quota_is_set(&limit) || has_pop3_login(h, now_s, POP3_RENEWED_S))
 		return NULL;
 	buf_init(&value, SIZE_MAX);
 	buf_decimal(&value, (uint64_t)now_s);

@@ -10,7 +10,6 @@
 #include "mailbox/op.h"
 
 #define SENT_POLICY_KEY    "sent-copy"
-#define FORMAT_SENT_POLICY 6u
 
 enum sent_policy { SENT_POLICY_DEFAULT, SENT_POLICY_ON, SENT_POLICY_OFF };
 

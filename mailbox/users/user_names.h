@@ -37,7 +37,6 @@
 
 #define USER_NAME_KEY      "each-name"
 #define USER_REMOVED_KEY   "each-removed"
-#define USER_RENAME_FORMAT 5u /* older programs would refuse mail for the new address */
 #define USER_RETIRED_WORD  "retired"
 #define USER_RETIRE_FORMAT 6u
 

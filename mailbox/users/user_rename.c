@@ -136,9 +136,6 @@ enum fail directory_user_rename(struct directory_apply *a, struct failure *why)
 		f = directory_read_user_name(a, a->op->from, why);
 	if (f != FAIL_NONE)
 		return f;
-	if (directory_format(a->next) < USER_RENAME_FORMAT)
-		return fail_with(why, FAIL_LATER, "renaming a user needs format %u; upgrade all nodes",
-				 USER_RENAME_FORMAT);
 	r = (struct renaming){ a, directory_copy(a->next), user, directory_record_address(a->next, user) };
 	f = check_new_address(&r, why);
 	if (f == FAIL_NONE)

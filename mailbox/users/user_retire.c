@@ -78,8 +78,6 @@ enum fail directory_user_retire(struct directory_apply *a, struct failure *why)
 	if (f != FAIL_NONE)
 		return f;
 	buf_printf(&a->subject, "user remove %.*s", VIEW_FMT(key));
-	if (directory_format(a->next) < USER_RENAME_FORMAT)
-		return FAIL_NONE;
 	directory_forget_removal(a, key);
 	return note_retired(a, key, why);
 }

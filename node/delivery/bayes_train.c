@@ -217,11 +217,11 @@ static enum fail write_part(struct learning *l, struct view octets, bool whole, 
 	return f;
 }
 
-/* Does this node have the cluster's home, and can all nodes read what is new there? */
+/* True if this node holds the system account. */
 static bool may_write(const struct learning *l)
 {
 	struct directory *d = node_directory(l->node);
-	bool may = directory_holds(d, &l->node->id, CLUSTER_HOME) && directory_format(d) >= 2;
+	bool may = directory_holds(d, &l->node->id, CLUSTER_HOME);
 
 	directory_unref(&d);
 	return may;

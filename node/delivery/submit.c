@@ -669,22 +669,6 @@ static void filtered(void *ctx, bool settled, const char *held)
 		deliver_again(s);
 }
 
-/* The queue is a table, which the first release cannot read.  Checked first, so no local recipient gets the message. */
-static bool must_wait_for_upgrade(struct node *n, struct smtp_delivery *d)
-{
-	static const char words[] = "a node runs an older version; upgrade all nodes to send mail";
-	struct directory *directory = node_directory(n);
-	bool waits = directory_format(directory) < 2;
-
-	directory_unref(&directory);
-	if (!waits)
-		return false;
-	d->notice = words;
-	for (size_t i = 0; i < d->n; i++)
-		d->recipients[i].result = fail_with(&d->recipients[i].why, FAIL_LATER, "%s", words);
-	return true;
-}
-
 /* Nobody gets the message then, so that the user can correct it.  Mail from a laptop or `sendmail` is bounced later. */
 static bool is_refused_by_group(const struct submitting *s)
 {
@@ -745,7 +729,7 @@ static void found(struct submit_dedup_check *r)
 {
 	struct submitting *s = (struct submitting *)((uint8_t *)r - offsetof(struct submitting, repeat));
 
-	if (must_wait_for_upgrade(s->worker->node, s->delivery) || is_refused_by_group(s)) {
+	if (is_refused_by_group(s)) {
 		finish_later(s);
 	} else if (r->n_earlier > 0) {
 		s->resubmission = (struct resubmission){ s->worker, r, earlier_secured };

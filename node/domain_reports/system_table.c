@@ -10,7 +10,7 @@
 bool system_table_is_usable(struct node *n)
 {
 	struct directory *d = node_directory(n);
-	const bool usable = directory_holds(d, &n->id, CLUSTER_HOME) && directory_format(d) >= 2;
+	const bool usable = directory_holds(d, &n->id, CLUSTER_HOME);
 
 	directory_unref(&d);
 	return usable;

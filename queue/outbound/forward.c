@@ -20,8 +20,6 @@
 
 #include "lib/base/banned.h"
 
-#define FORMAT_ASCII_SRS 6u
-
 #define KNOWN_S     86400          /* how long a forward is remembered, for deduplication */
 #define FIBERS_MAX  32u            /* forwards in progress */
 #define BYTES_MAX   OBJECT_LEN_MAX /* of their messages, which are copied; one forward may always start */
@@ -71,7 +69,6 @@ struct rewritten {
 	struct buf from, to, leave_token;
 	struct view domain; /* of the alias; RCPT may name "postmaster" without one */
 	bool is_loop;       /* (O3) of old_server.h */
-	bool may_encode;    /* all nodes can reverse srs_forward_ascii */
 };
 
 /* The result is in ASCII, because the next server may lack SMTPUTF8. */
@@ -89,8 +86,7 @@ static enum fail put_srs_sender(struct view secret, struct view from, int64_t no
 	buf_put(&sender, view_sub(from, 0, from.len - domain.len));
 	buf_put(&sender,
 		!view_is_ascii(domain) && address_domain_forms(domain, &arena, &ascii, &utf8) ? ascii : domain);
-	f = (out->may_encode ? srs_forward_ascii : srs_forward)(secret, buf_view(&sender), out->domain, now, &out->from,
-								why);
+	f = srs_forward_ascii(secret, buf_view(&sender), out->domain, now, &out->from, why);
 	buf_finish(&sender);
 	arena_finish(&arena);
 	return f;
@@ -259,7 +255,6 @@ static enum fail forward_now(const struct sender_node *node, const struct forwar
 	arena_init(&arena);
 	r.domain = attempt_domain(
 		postmaster_of(d, f->by_alias ? f->alias : directory_address(d, f->alias), &arena).address);
-	r.may_encode = directory_format(d) >= FORMAT_ASCII_SRS;
 	r.is_loop = f->to_old_server && old_server_has_mark(f->message, f->to) &&
 		    !old_server_find_place(node->host, f->to, &arena).is_switching;
 	directory_unref(&d);

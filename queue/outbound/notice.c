@@ -26,14 +26,11 @@ struct notifying {
 	bool is_local;       /* the recipient is in a local domain */
 };
 
-/* Format 1 has no queue. */
 static struct view find_account(struct node_host *host, const struct notice *n)
 {
 	struct directory *d = host->directory(host);
 	struct view account = directory_holds(d, identity_id(host->identity), CLUSTER_HOME) ? CLUSTER_HOME : n->account;
 
-	if (directory_format(d) < 2)
-		account = VIEW_NONE;
 	directory_unref(&d);
 	return account;
 }

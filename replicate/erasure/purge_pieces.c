@@ -140,21 +140,6 @@ static void add_derived_form(struct piece_search *s, const struct oid *message)
 	parts_unref(&parts);
 }
 
-static bool may_have_parts(struct node_host *host, const struct oid *head)
-{
-	struct directory *d = host->directory(host);
-	bool may = directory_format(d) >= FORMAT_PARTS;
-	struct home *h = NULL;
-	struct source source;
-
-	directory_unref(&d);
-	source_blocking(&source, host->store);
-	if (!may && home_load(&source, head, &h, NULL) == FAIL_NONE) /* an account can arrive before the directory */
-		may = home_format(h) >= FORMAT_PARTS;
-	home_unref(&h);
-	return may;
-}
-
 bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 {
 	struct piece_search s = { .store = host->store, .op = op };
@@ -162,7 +147,7 @@ bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 	struct oid head;
 	struct parse_scope scope;
 
-	if (op->n_blobs == 0 || !objstore_ref(host->store, ref, &head) || !may_have_parts(host, &head))
+	if (op->n_blobs == 0 || !objstore_ref(host->store, ref, &head))
 		return true;
 	op->pieces = arena_alloc(&op->arena, PURGE_PIECES_MAX * sizeof(op->pieces[0]));
 	oid_set_init(&s.messages, rng_u64(host->rng));

@@ -12,7 +12,6 @@
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/ldap_link.h"
 #include "services/credentials/seal_upkeep.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -197,8 +196,6 @@ enum fail seal_check(const struct seal_account *a, struct failure *why)
 
 	if (record_is_from_ldap(a->user.record))
 		return fail_with(why, FAIL_REFUSED, "sealing needs a local password, but this one is managed in LDAP");
-	if (format_check_cluster(a->host, FORMAT_SEALED, "sealing", why) != FAIL_NONE)
-		return FAIL_LATER;
 	if (a->home)
 		acl_each_grant(a->home, note_grantee, &grantee);
 	if (grantee.len > 0)

@@ -29,7 +29,7 @@ void seal_keep_open(const struct seal_account *a, const struct seal_keys *keys);
 enum fail seal_set_password(struct seal_account *a, struct view password, bool is_current, const struct seal_opened *o,
 			    struct failure *why);
 
-/* Returns whether the account could be sealed now.  FAIL_LATER: the cluster has older nodes.  FAIL_REFUSED: it is
+/* Returns whether the account could be sealed now.  FAIL_REFUSED: it is
  * shared. */
 enum fail seal_check(const struct seal_account *a, struct failure *why);
 /* Seals the account with a new key, which is added to o->keys, and retires earlier recovery keys.  If `password` is not

@@ -168,8 +168,7 @@ static void read_nis_alias(const struct ldap_found *found, struct arena *arena, 
 	struct ldap_text **end = &e->member_addresses;
 
 	e->is_nis_alias = true;
-	e->is_named_by_cn = !e->mails;
-	if (e->is_named_by_cn)
+	if (!e->mails)
 		collect(found, "cn", ldap_client_fold_case, arena, &e->mails);
 	for (const struct ldap_value *v = found->values; (v = next_value(v, "rfc822MailMember")); v = v->next)
 		for (struct view rest = arena_copy(arena, v->bytes); rest.len > 0;)

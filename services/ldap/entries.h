@@ -20,7 +20,6 @@ struct ldap_entry {
 	struct view full_name;
 	bool is_disabled;
 	bool is_nis_alias;   /* a group that stands for a line of aliases(5): its name and members may lack a domain */
-	bool is_named_by_cn; /* such a group without an address attribute */
 	struct ldap_text *mails; /* the addresses that can be a user's name */
 	struct ldap_text *aliases, *uids, *logins;
 	struct ldap_text *member_keys, *member_uids, *member_addresses;

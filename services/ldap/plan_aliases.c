@@ -7,11 +7,9 @@
 #include "mailbox/alias_rule.h"
 #include "mailbox/users/domain_alias.h"
 #include "services/ldap/planner.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
-#define NIS_FORMAT    6u /* an older server would remove these aliases when it synchronizes */
 #define TARGETS_SHOWN 3u
 
 struct alias_planner {
@@ -214,16 +212,9 @@ static bool want_addresses(struct alias_planner *a, size_t i, const struct ldap_
 static void want_entry(struct alias_planner *a, size_t i)
 {
 	const struct ldap_entry *e = &a->p->snapshot->at[i];
-	bool has_mail, has_alias;
-	struct failure why;
+	const bool has_mail = want_addresses(a, i, e->mails);
+	const bool has_alias = want_addresses(a, i, e->aliases);
 
-	if (e->is_named_by_cn && e->mails &&
-	    format_check_cluster(a->p->host, NIS_FORMAT, "nisMailAlias", &why) != FAIL_NONE) {
-		planner_note_skipped(a->p, e->dn, e->mails->text, why.text);
-		return;
-	}
-	has_mail = want_addresses(a, i, e->mails);
-	has_alias = want_addresses(a, i, e->aliases);
 	if (e->kind == ENTRY_GROUP && e->mails && !has_mail && !has_alias)
 		planner_note_skipped(a->p, e->dn, e->mails->text, "the group has no address in a local domain");
 }

@@ -9,12 +9,10 @@
 #include "mailbox/system_account.h"
 #include "replicate/cluster/election.h"
 #include "services/ldap/service_state.h"
-#include "services/system/format_check.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"
 
-#define LDAP_FORMAT      5u     /* older programs would let a suspended user in by an app password */
 #define TRIES            3u     /* if the directory changes meanwhile; ours, as are these: */
 #define STAGGER_MS       2000   /* between the turns of servers, in the order of their ids */
 #define LEASE_SLACK_S    10     /* a synchronization counts as recent for two intervals and this long */
@@ -37,8 +35,6 @@ static enum fail synchronize_once(struct ldap_service *s, const struct conf *con
 		f = ldap_snapshot_read(conf, &s->failover, &snapshot, why);
 	if (f == FAIL_NONE)
 		f = ldap_plan_make(plan, s->host, s->accounts, d, &snapshot, request, why);
-	if (f == FAIL_NONE && !request->is_dry_run)
-		f = format_check_builds(s->host, LDAP_FORMAT, "LDAP", why);
 	op.batch = plan->ops;
 	op.n_batch = plan->n_ops;
 	if (f == FAIL_NONE && !request->is_dry_run && op.n_batch > 0)

@@ -26,7 +26,7 @@ bool cluster_table_await(struct node_host *host, struct cancel cancel, struct vi
 /* Returns the record with this name, borrowed from `r`, or NULL. */
 const struct record *cluster_table_find(const struct table_records *r, struct view name);
 
-/* Checks that a record could be changed now.  FAIL_LATER: the node is stopped, or some nodes run an older version. */
+/* Checks that a record could be changed now.  FAIL_LATER: the node is stopped. */
 enum fail cluster_table_check(struct node_host *host, struct failure *why);
 /* Applies the edits (mailbox/table.h) to a record, or removes it if there are none.  The change is durable on
  * return. */

@@ -37,17 +37,8 @@ struct source *node_host_source(struct node_host_source *s, struct node_host *ho
 
 enum fail node_host_check_home(struct node_host *host, struct failure *why)
 {
-	struct directory *d = host->directory(host);
-	unsigned format = directory_format(d);
-
-	directory_unref(&d);
 	if (!host->change_home)
 		return fail_with(why, FAIL_LATER, "the node must be running for this; start it: %s", called_start());
-	if (format < 2)
-		return fail_with(why, FAIL_LATER,
-				 "some nodes run an older version that does not support this; upgrade them first: %s "
-				 "cluster status",
-				 called());
 	return FAIL_NONE;
 }
 

@@ -19,8 +19,7 @@ struct source *node_host_source(struct node_host_source *s, struct node_host *ho
  * FAIL_NOTFOUND: this node has none. */
 enum fail node_host_head(struct node_host *host, const char *name, char *ref, struct oid *out, struct failure *why);
 
-/* Checks that accounts can be changed now, by the ops of format 2.  FAIL_LATER: the node is stopped, or some nodes run
- * an older version. */
+/* Checks that accounts can be changed now.  FAIL_LATER: the node is stopped. */
 enum fail node_host_check_home(struct node_host *host, struct failure *why);
 /* As change_home of struct node_host, but also on a stopped node that has no peers.  `n` may be NULL.  Blocks. */
 enum fail node_host_change_home(struct node_host *h, struct view user, struct op *op, unsigned *n, struct failure *why);

@@ -84,13 +84,6 @@ static void submit(struct sieved_host *h, struct op *op)
 	sieved_session_op_done(session, f, &why);
 }
 
-static enum fail may_store(struct sieved_host *h, struct failure *why)
-{
-	(void)h;
-	(void)why;
-	return FAIL_NONE;
-}
-
 static void begin_node(void)
 {
 	node_init(&node);
@@ -157,8 +150,7 @@ static void play(uint8_t choice, struct view said)
 				    .home = home,
 				    .source = get_source,
 				    .warm = warm,
-				    .submit = submit,
-				    .may_store = may_store };
+				    .submit = submit };
 	enum session_want want = SESSION_READ;
 	struct buf in, out;
 

@@ -10,7 +10,6 @@
 #include "services/bucket/bucket.h"
 #include "services/bucket/remote.h"
 #include "services/system/cluster_table.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -45,14 +44,12 @@ static const char *take_text(struct bucket_setup *setup)
 static enum fail check_node(struct command_ctx *ctx, struct failure *why)
 {
 	struct node_policy policy;
-	enum fail f;
 
 	ctx->host->policy(ctx->host, &policy);
 	conf_unref(&policy.conf);
 	if (policy.is_thin || objstore_is_promisor(ctx->host->store))
 		return fail_with(why, FAIL_REFUSED, "a thin node cannot use a bucket: run the command on a server");
-	f = cluster_table_check(ctx->host, why);
-	return f == FAIL_NONE ? format_check_cluster(ctx->host, FORMAT_COLD, "a bucket", why) : f;
+	return cluster_table_check(ctx->host, why);
 }
 
 /* Also takes the address as `bucket status` shows it, with the node's prefix. */

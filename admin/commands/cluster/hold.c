@@ -25,8 +25,6 @@ const char *command_hold_why_full(struct node_host *h)
 		reason = "its configuration has no `hold` section";
 	else if (directory_members(d) < 2)
 		reason = "it is the only node, so no other could supply what it leaves out";
-	else if (directory_format(d) < HOLD_FORMAT)
-		reason = "`hold` takes effect with format 4, once all nodes are upgraded";
 	conf_unref(&policy.conf);
 	directory_unref(&d);
 	return reason;

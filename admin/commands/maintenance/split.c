@@ -18,7 +18,6 @@
 #include "objstore/oid_set.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/user_address.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -310,10 +309,6 @@ static enum fail check_node(struct split *s, struct failure *why)
 	} else if (objstore_is_promisor(h->store) ||
 		   (directory_node(d, identity_id(h->identity), &self) && self.n_grants)) {
 		f = fail_with(why, FAIL_REFUSED, "this node holds only part of the mail; run split on a full node");
-	} else if (format_check_cluster(h, FORMAT_PARTS, "split", why) != FAIL_NONE) {
-		if (s->dry_run)
-			command_err(s->ctx, "note: %s\n", why->text);
-		f = s->dry_run ? FAIL_NONE : FAIL_LATER;
 	}
 	directory_unref(&d);
 	return f;

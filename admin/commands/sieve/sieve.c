@@ -74,13 +74,7 @@ static enum fail find_script(const struct scripts *s, struct view name, struct b
 
 static enum fail change(struct scripts *s, struct op *op, struct failure *why)
 {
-	struct node_host *h = s->ctx->host;
-	enum fail f = h->change_home ? node_host_check_home(s->ctx->host, why) : FAIL_NONE;
-
-	if (f == FAIL_NONE)
-		return node_host_change_home(h, s->user.name, op, NULL, why);
-	op_unref(&op);
-	return f;
+	return node_host_change_home(s->ctx->host, s->user.name, op, NULL, why);
 }
 
 static int end(struct scripts *s, enum fail f, const struct failure *why)

@@ -10,7 +10,6 @@
 #include "mailbox/users/groups.h"
 #include "mailbox/users/readers.h"
 #include "mailbox/users/suspension.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -120,8 +119,7 @@ int command_set_absence(struct command_ctx *ctx, const struct command_args *args
 
 	arena_init(&arena);
 	buf_init(&value, SIZE_MAX);
-	if (format_check_cluster(ctx->host, FORMAT_ABSENCE, "an absence", &why) != FAIL_NONE ||
-	    read_absence(ctx, args, is_trial, &arena, &a, &why) != FAIL_NONE) {
+	if (read_absence(ctx, args, is_trial, &arena, &a, &why) != FAIL_NONE) {
 		code = command_failed(ctx, &why);
 	} else if (!is_trial) {
 		absence_put(&a, &value);

@@ -5,13 +5,10 @@
 #include "lib/base/user_input.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/directory_index.h"
-#include "mailbox/seal/seal.h"
 #include "mailbox/users/devices.h"
 #include "mailbox/users/references.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/webhook_address.h"
-#include "services/system/format_check.h"
-#include "services/system/node_report.h"
 
 #include "lib/base/banned.h"
 
@@ -74,37 +71,14 @@ static bool has_star(struct view local)
 	return view_find(local, 0, '*') < local.len;
 }
 
-/* True for another node that forwards mail and has sent no report: every release that reports supports wildcards. */
-static bool may_be_old(struct node_host *host, const struct directory_node *node)
-{
-	json_t *report;
-
-	if (node->left || node->n_grants > 0 || node_id_equal(&node->id, identity_id(host->identity)))
-		return false;
-	report = node_report_read(host, &node->id);
-	if (!report)
-		return true;
-	json_decref(report);
-	return false;
-}
-
 static int check_wildcard(struct adding *a, const struct address *target)
 {
-	struct directory_node node;
-
 	if (view_equal(target->domain, a->name.domain))
 		return command_error(
 			a->ctx,
 			"the target %.*s keeps the local part, so mail would come back to this alias; give "
 			"another domain, or a user",
 			VIEW_FMT(target->whole));
-	for (size_t i = 0; i < directory_count(a->d, DIRECTORY_NODES); i++)
-		if (directory_node_at(a->d, i, &node) && may_be_old(a->ctx->host, &node))
-			return command_error(
-				a->ctx,
-				"%.*s has not reported its version, and release 0.1.0 would send this mail to a literal *; "
-				"upgrade that node, and try again while both run and are connected",
-				VIEW_FMT(node.name));
 	return COMMAND_DONE;
 }
 
@@ -143,15 +117,6 @@ static int check_unknown(struct adding *a, struct view text, enum directory_matc
 			     VIEW_FMT(text));
 }
 
-static int check_format(struct adding *a, const char *feature)
-{
-	struct failure why;
-
-	return format_check_cluster(a->ctx->host, FORMAT_ALIAS_RULES, feature, &why) == FAIL_NONE
-		       ? COMMAND_DONE
-		       : command_failed(a->ctx, &why);
-}
-
 /* An action has no effect beside another target. */
 static int check_action(struct adding *a, struct view name)
 {
@@ -164,7 +129,7 @@ static int check_action(struct adding *a, struct view name)
 		has_action |= alias_action_of(target) != ALIAS_DELIVERS;
 	if (has_action && n > 1)
 		return command_error(a->ctx, "an alias that discards or refuses mail can have no other target");
-	return has_action ? check_format(a, "an alias that discards or refuses") : COMMAND_DONE;
+	return COMMAND_DONE;
 }
 
 static int check_target(struct adding *a, struct view text)
@@ -207,8 +172,6 @@ static int check_alias(struct adding *a, const struct directory_op *op)
 				     "as a target",
 				     VIEW_FMT(a->typed));
 	code = check_action(a, view_from(a->name.whole, is_catch_all ? a->name.local.len : 0));
-	if (code == COMMAND_DONE && !is_catch_all && has_star(a->name.local))
-		code = check_format(a, "an alias with a wildcard");
 	for (unsigned i = 0; i < op->n_targets && code == COMMAND_DONE; i++)
 		code = check_target(a, typed_trim(op->targets[i]));
 	return code;
@@ -385,10 +348,10 @@ void alias_note_domain_change(struct command_ctx *ctx, const struct directory *b
 	directory_unref(&after);
 }
 
-enum fail alias_check_primary(struct command_ctx *ctx, const char *value, struct view *out, struct failure *why)
+enum fail alias_check_primary(const char *value, struct view *out, struct failure *why)
 {
 	*out = typed_trim(view_str(value));
 	if (out->len == 0)
 		return fail_with(why, FAIL_REFUSED, "--alias-of needs a domain");
-	return format_check_builds(ctx->host, FORMAT_SEALED, "an alias domain", why);
+	return FAIL_NONE;
 }

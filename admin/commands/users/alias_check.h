@@ -23,7 +23,7 @@ void alias_put_name(struct buf *out, const struct record *alias);
 /* True if mail for the alias reaches no user and no external address.  A wildcard target counts as a recipient. */
 bool alias_is_undeliverable(const struct directory *d, const struct record *alias);
 
-/* Reads the value of --alias-of.  FAIL_REFUSED: it is empty.  FAIL_LATER: an older node would refuse the mail. */
-enum fail alias_check_primary(struct command_ctx *ctx, const char *value, struct view *out, struct failure *why);
+/* Reads the value of --alias-of.  FAIL_REFUSED: it is empty. */
+enum fail alias_check_primary(const char *value, struct view *out, struct failure *why);
 
 #endif

@@ -8,7 +8,6 @@
 #include "mailbox/users/groups.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/webhook_address.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -132,8 +131,7 @@ static int change_group(struct command_ctx *ctx, const struct command_args *args
 	struct failure why;
 	int code;
 
-	if (format_check_cluster(ctx->host, FORMAT_GROUPS, "configuring a group", &why) != FAIL_NONE ||
-	    directory_read_address(c->directory, view_str(args->words[0]), &c->arena, &c->name, &why) != FAIL_NONE)
+	if (directory_read_address(c->directory, view_str(args->words[0]), &c->arena, &c->name, &why) != FAIL_NONE)
 		return command_failed(ctx, &why);
 	if (c->name.local.len == 0 || view_find(c->name.local, 0, '*') < c->name.local.len)
 		return command_error(ctx, "a catch-all or pattern cannot be a group; give it a group as its target");

@@ -15,7 +15,6 @@
 #include "mailbox/users/archive.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/sent_policy.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -130,32 +129,20 @@ static int change_limits(struct command_ctx *ctx, struct directory_op *op)
 	return code;
 }
 
-static enum fail read_seal(struct command_ctx *ctx, const char *value, struct view *out, struct failure *why)
+static enum fail read_seal(const char *value, struct view *out, struct failure *why)
 {
-	struct directory *d = ctx->host->directory(ctx->host);
-	const unsigned format = directory_format(d);
 	const struct view word = typed_trim(view_str(value));
 
-	directory_unref(&d);
 	*out = view_equal_nocase(word, VIEW("on")) ? VIEW("on") : VIEW("off");
 	if (!view_equal_nocase(word, *out))
 		return fail_with(why, FAIL_REFUSED, "--seal must be on or off, not '%s'", value);
-	if (format < FORMAT_SEALED)
-		return fail_with(why, FAIL_LATER,
-				 "some nodes run an older version that cannot seal mail; upgrade them first");
 	return FAIL_NONE;
 }
 
-static enum fail read_sent_copy(struct command_ctx *ctx, const char *value, struct view *out, struct failure *why)
+static enum fail read_sent_copy(const char *value, struct view *out, struct failure *why)
 {
 	static const struct view words[] = { VIEW("on"), VIEW("off"), VIEW("default") };
-	struct directory *d = ctx->host->directory(ctx->host);
-	const unsigned format = directory_format(d);
 
-	directory_unref(&d);
-	if (format < FORMAT_SENT_POLICY)
-		return fail_with(why, FAIL_LATER,
-				 "some nodes run an older version without --sent-copy; upgrade them first");
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (view_equal_nocase(typed_trim(view_str(value)), words[i])) {
 			*out = words[i];
@@ -186,11 +173,11 @@ static int set(struct command_ctx *ctx, const struct command_args *args, struct 
 	if (f == FAIL_NONE)
 		f = read_limit("--messages", args->messages, false, messages, &op.quota_messages, &why);
 	if (f == FAIL_NONE && args->alias_of)
-		f = alias_check_primary(ctx, args->alias_of, &op.alias_of, &why);
+		f = alias_check_primary(args->alias_of, &op.alias_of, &why);
 	if (f == FAIL_NONE && args->seal)
-		f = read_seal(ctx, args->seal, &op.seal, &why);
+		f = read_seal(args->seal, &op.seal, &why);
 	if (f == FAIL_NONE && args->sent_copy)
-		f = read_sent_copy(ctx, args->sent_copy, &op.sent_copy, &why);
+		f = read_sent_copy(args->sent_copy, &op.sent_copy, &why);
 	if (f == FAIL_NONE && args->holders)
 		f = command_read_holders(args->holders, &op.holders, &why);
 	if (f != FAIL_NONE)
@@ -253,7 +240,7 @@ static enum fail read_archive(struct command_ctx *ctx, const char *typed, struct
 		f = typos_check_outside(d, *out, arena, why) == FAIL_NONE ? archive_check(d, *out, why) : FAIL_REFUSED;
 	}
 	directory_unref(&d);
-	return f == FAIL_NONE ? format_check_cluster(ctx->host, FORMAT_ARCHIVE, "a copy of all mail", why) : f;
+	return f;
 }
 
 /* Adds the line that keeps the domain's present archive in mind, if it has one.  Returns the number of lines. */

@@ -3,7 +3,6 @@
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/users/suspension.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -21,10 +20,6 @@ static void note_laptops(struct command_ctx *ctx, const struct directory *d, str
 /* Names what a suspension does not do. */
 static void note_gaps(struct command_ctx *ctx, const struct directory *d, struct view user)
 {
-	struct failure why;
-
-	if (format_check_builds(ctx->host, FORMAT_SEALED, "suspension", &why) != FAIL_NONE)
-		command_err(ctx, "note: older nodes still let the user log in: %s\n", why.text);
 	if (directory_resolves_to(d, VIEW("postmaster"), user))
 		command_err(ctx, "note: this user still receives postmaster's mail, with the health warnings\n");
 	note_laptops(ctx, d, user);

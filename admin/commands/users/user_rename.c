@@ -4,7 +4,6 @@
 #include "admin/commands/users/sender_notes.h"
 #include "mailbox/quota.h"
 #include "mailbox/users/user_names.h"
-#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -33,15 +32,10 @@ static int run_user_rename(struct command_ctx *ctx, const struct command_args *a
 	struct directory_op op = { .kind = DIRECTORY_USER_RENAME,
 				   .name = view_str(args->words[0]),
 				   .from = view_str(args->words[1]) };
-	struct directory *before, *after;
+	struct directory *before = ctx->host->directory(ctx->host), *after;
 	struct directory_user user;
-	struct failure why;
-	int code;
+	const int code = command_change(ctx, &op);
 
-	if (format_check_builds(ctx->host, USER_RENAME_FORMAT, "renaming a user", &why) != FAIL_NONE)
-		return command_failed(ctx, &why);
-	before = ctx->host->directory(ctx->host);
-	code = command_change(ctx, &op);
 	after = ctx->host->directory(ctx->host);
 	if (code == COMMAND_DONE && directory_user(before, op.name, &user))
 		print_notes(ctx, before, after, &user);
