@@ -102,6 +102,7 @@ modules = [
   'davd',
   'admin',
   'node', 'node/domain_reports', 'node/delivery', 'node/push', 'node/http',
+  'migrate',
   'main/offline', 'main',
 ]
 show = find_program('tests/show-headers')

@@ -164,15 +164,14 @@ enum directory_op_kind {
 	DIRECTORY_ALIAS_REMOVE,  /* targets; none: the whole alias */
 	DIRECTORY_ALIAS_SET,     /* lines (groups.h) */
 	DIRECTORY_NODE_FOUND,    /* id, key, name, targets (addresses): the first node; owns all lanes, works with 0 */
-	DIRECTORY_NODE_ADD,      /* id, key, name, targets, grants, speaks; other: the inviter, who gives some of its
-				    unused lanes.  FAIL_EXISTS: it is a member already.  FAIL_REFUSED: none to spare,
-				    or it cannot do the cluster's format */
+	DIRECTORY_NODE_ADD,      /* id, key, name, targets, grants; other: the inviter, who gives some of its
+				    unused lanes.  FAIL_EXISTS: it is a member already.  FAIL_REFUSED: none to spare */
 	DIRECTORY_NODE_LEAVE,    /* id; its unused lanes pass to the oldest of the others that hold all users */
 	DIRECTORY_NODE_LANE,     /* id; to, or 0: goes on with that lane, or directory_lane_next.  FAIL_REFUSED: it has none */
 	DIRECTORY_NODE_GIVE,     /* id: gets some of the unused lanes of `other`, who makes the change */
-	DIRECTORY_NODE_SPEAKS,   /* id, speaks: can do that format.  If all can, homes have it from now on */
+	DIRECTORY_NODE_FORMAT,   /* notes the current format in the records of all full members */
 	DIRECTORY_NODE_VOUCH,    /* id, signer: gets a new voucher (voucher.h), as in NODE_ADD if that has a signer */
-	DIRECTORY_NODE_RESTORE,  /* id, key, name, speaks, voucher: a forgotten member.  FAIL_EXISTS: it is a member */
+	DIRECTORY_NODE_RESTORE,  /* id, key, name, voucher: a forgotten member.  FAIL_EXISTS: it is a member */
 	DIRECTORY_NODE_ADDRESS,  /* id, targets: where it is dialled from now on; name: what it is called, if given */
 	DIRECTORY_NODE_THIN,     /* id, thin.  FAIL_REFUSED: it is the last server */
 	DIRECTORY_APP_ADD,       /* app.  FAIL_CONFLICT: another of the user's begins with the same letters */

@@ -597,7 +597,7 @@ static const struct {
 	[DIRECTORY_NODE_LEAVE] = { DIRECTORY_NODES, directory_node_leave },
 	[DIRECTORY_NODE_LANE] = { DIRECTORY_NODES, directory_node_lane },
 	[DIRECTORY_NODE_GIVE] = { DIRECTORY_NODES, directory_node_give },
-	[DIRECTORY_NODE_SPEAKS] = { DIRECTORY_NODES, directory_node_speaks },
+	[DIRECTORY_NODE_FORMAT] = { DIRECTORY_NODES, directory_node_format },
 	[DIRECTORY_NODE_VOUCH] = { DIRECTORY_NODES, directory_node_vouch },
 	[DIRECTORY_NODE_RESTORE] = { DIRECTORY_NODES, directory_node_restore },
 	[DIRECTORY_NODE_ADDRESS] = { DIRECTORY_NODES, directory_node_address },

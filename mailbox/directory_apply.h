@@ -22,7 +22,7 @@ FAIL_CHECK enum fail directory_node_add(struct directory_apply *a, struct failur
 FAIL_CHECK enum fail directory_node_leave(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_lane(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_give(struct directory_apply *a, struct failure *why);
-FAIL_CHECK enum fail directory_node_speaks(struct directory_apply *a, struct failure *why);
+FAIL_CHECK enum fail directory_node_format(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_vouch(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_restore(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_thin(struct directory_apply *a, struct failure *why);

@@ -3,7 +3,6 @@
 #include <assert.h>
 
 #include "lib/base/domain.h"
-#include "mailbox/converged.h"
 #include "mailbox/directory_apply.h"
 #include "mailbox/voucher.h"
 
@@ -84,25 +83,12 @@ static enum fail check_new(const struct directory_apply *a, struct failure *why)
 	return check_texts(op, why);
 }
 
-static void set_number(struct directory_apply *a, struct record **r, const char *key, int64_t n)
+/* Release 1.1 reads the lines `speaks` and `format`; this program only writes them. */
+static void set_format(struct directory_apply *a, struct record **r, const char *key)
 {
-	char text[24];
+	const char digit = '0' + FORMAT_MAX;
 
-	(void)snprintf(text, sizeof(text), "%lld", (long long)n);
-	set_line(a, r, key, view_str(text));
-}
-
-static unsigned spoken(const struct directory_op *op)
-{
-	return op->speaks ? op->speaks : FORMAT_MAX;
-}
-
-static void set_speaks(struct directory_apply *a, struct record **r)
-{
-	if (spoken(a->op) < 2)
-		return;
-	set_number(a, r, "speaks", spoken(a->op));
-	set_number(a, r, "upgraded", a->op->time);
+	set_line(a, r, key, view_of(&digit, 1));
 }
 
 /* The record of the op's node, with all but its lanes. */
@@ -117,7 +103,7 @@ static struct record *make_record(struct directory_apply *a)
 	set_line(a, &r, "key", buf_view(&key));
 	buf_finish(&key);
 	set_line(a, &r, "name", op->name);
-	set_speaks(a, &r);
+	set_format(a, &r, "speaks");
 	for (unsigned i = 0; i < op->n_targets; i++)
 		set_line(a, &r, "address", op->targets[i]);
 	return r;
@@ -136,8 +122,7 @@ enum fail directory_node_found(struct directory_apply *a, struct failure *why)
 	for (uint32_t lane = 0; lane < LANES; lane++)
 		set_lane(a, &r, "lane", lane);
 	set_lane(a, &r, "works", 0);
-	if (spoken(a->op) > 1)
-		set_number(a, &r, "format", spoken(a->op));
+	set_format(a, &r, "format"); /* in no other new record: release 1.1 infers that no older format was ever used */
 	directory_put(a->next, DIRECTORY_NODES, r);
 	say(a, "found", &a->op->id, a->op->name);
 	return FAIL_NONE;
@@ -293,16 +278,6 @@ static void add_with(struct directory_apply *a, const struct directory_node *giv
 	directory_put(a->next, DIRECTORY_NODES, to);
 }
 
-static enum fail check_format(const struct directory_apply *a, struct failure *why)
-{
-	if (spoken(a->op) >= directory_format(a->next))
-		return FAIL_NONE;
-	return fail_with(why, FAIL_REFUSED,
-			 "this cluster stores mail in format %u, but posthorn on the new node supports only format "
-			 "%u: upgrade the new node, then join again",
-			 directory_format(a->next), spoken(a->op));
-}
-
 /* Gives the op's node a new voucher.  False: its record does not fit one. */
 static bool set_voucher(struct directory_apply *a)
 {
@@ -329,8 +304,6 @@ enum fail directory_node_add(struct directory_apply *a, struct failure *why)
 	unsigned n;
 	enum fail f = check_new(a, why);
 
-	if (f == FAIL_NONE)
-		f = check_format(a, why);
 	if (f == FAIL_NONE)
 		f = check_grants(a, why);
 	if (f == FAIL_NONE)
@@ -490,26 +463,21 @@ enum fail directory_node_give(struct directory_apply *a, struct failure *why)
 	return FAIL_NONE;
 }
 
-enum fail directory_node_speaks(struct directory_apply *a, struct failure *why)
+enum fail directory_node_format(struct directory_apply *a, struct failure *why)
 {
-	struct directory_node n;
-	struct record *r;
-	enum fail f = find_member(a, &a->op->id, &n, why);
+	(void)why;
+	for (size_t i = 0; i < directory_count(a->next, DIRECTORY_NODES); i++) {
+		struct directory_node n;
+		struct record *r;
 
-	if (f != FAIL_NONE)
-		return f;
-	say(a, "speaks", &n.id, n.name);
-	r = record_ref((struct record *)n.record);
-	if (n.speaks != spoken(a->op))
-		set_speaks(a, &r);
-	if (view_equal(a->op->name, VIEW(CONVERGED_KEY)))
-		set_number(a, &r, CONVERGED_KEY, directory_format(a->next));
-	directory_put(a->next, DIRECTORY_NODES, record_ref(r));
-	while (directory_format(a->next) < FORMAT_MAX && !directory_awaits_any(a->next, a->op->time)) {
-		set_number(a, &r, "format", directory_format(a->next) + 1);
-		directory_put(a->next, DIRECTORY_NODES, record_ref(r));
+		if (!directory_node_at(a->next, i, &n) || n.left || n.n_grants > 0)
+			continue;
+		r = record_ref((struct record *)n.record);
+		set_format(a, &r, "speaks");
+		set_format(a, &r, "format");
+		directory_put(a->next, DIRECTORY_NODES, r);
 	}
-	record_unref(&r);
+	buf_printf(&a->subject, "node format %u", FORMAT_MAX);
 	return FAIL_NONE;
 }
 

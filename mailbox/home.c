@@ -3,7 +3,6 @@
  * How they are kept is in home_commit.c, the lines of ".home" in home_lines.c. */
 #include <assert.h>
 
-#include "lib/base/user_input.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/collection.h"
 #include "mailbox/escape.h"
@@ -579,7 +578,6 @@ void home_put_mailbox(struct home *h, struct mailbox *m)
 	const struct home_entry *was = sorted_find(&h->entries, e);
 
 	e->mailbox = mailbox_ref(m);
-	h->is_composed = h->is_composed && (was || user_input_is_composed(e->name));
 	reindex(h, was, e);
 	sorted_put(&h->entries, e);
 	entry_unref(e);
@@ -615,23 +613,6 @@ bool home_has_children(const struct home *h, struct view name)
 	has = i < home_mailboxes(h, ONLY_MAIL) && view_starts(nth(h, i)->name, buf_view(&prefix));
 	buf_finish(&prefix);
 	return has;
-}
-
-bool home_names_are_composed(const struct home *h)
-{
-	struct line_range subscriptions;
-
-	if (h->is_composed)
-		return true;
-	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++)
-		if (!user_input_is_composed(home_entry_at(h, i)->name))
-			return false;
-	subscriptions = home_line_range(h, "subscribe", VIEW(""));
-	for (unsigned i = subscriptions.first; i < subscriptions.end; i++)
-		if (!user_input_is_composed(home_line_at(h, i)->name))
-			return false;
-	((struct home *)h)->is_composed = true; /* derived, like the order */
-	return true;
 }
 
 /* Their escaped names begin with "%2F". */

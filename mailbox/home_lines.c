@@ -11,7 +11,6 @@
  * Clock, seen and the stamp of the newest change are in the commit's trailers: a change of a flag leaves ".home" alone. */
 #include <assert.h>
 
-#include "lib/base/user_input.h"
 #include "mailbox/escape.h"
 #include "mailbox/state.h"
 
@@ -91,8 +90,6 @@ void home_put_line(struct home *h, const struct home_line *line)
 		sorted_remove(&h->lines, line);
 		return;
 	}
-	if (view_equal(line->key, VIEW("subscribe")) && !user_input_is_composed(line->name))
-		h->is_composed = false;
 	put_copy(&h->lines, line);
 }
 

@@ -212,8 +212,6 @@ FAIL_CHECK enum fail home_mailbox(struct home *h, struct source *s, unsigned i, 
 				  struct failure *why);
 /* True if the name of a mailbox starts with `name` and a slash. */
 bool home_has_children(const struct home *h, struct view name);
-/* True if the names of all mailboxes and subscriptions are in Unicode Normalization Form C. */
-bool home_names_are_composed(const struct home *h);
 /* Calls each() for the mailboxes of `h` that are other than in `was` (NULL: for all).  Reads these first, so that no callback comes
  * before a FAIL_AGAIN. */
 FAIL_CHECK enum fail home_changed(struct home *h, const struct home *was, enum mailbox_choice which, struct source *s,

@@ -114,7 +114,6 @@ static bool read_node(const struct record *r, struct directory_node *out)
 	n.left = record_value(r, "left").len > 0;
 	n.thin = record_value(r, "thin").len > 0;
 	n.speaks = (unsigned)number_of(record_value(r, "speaks"), 1);
-	n.upgraded = (int64_t)number_of(record_value(r, "upgraded"), 0);
 	*out = n;
 	return true;
 }
@@ -208,35 +207,6 @@ unsigned directory_format(const struct directory *d)
 {
 	(void)d;
 	return FORMAT_MAX;
-}
-
-bool directory_awaits(const struct directory *d, const struct directory_node *n, int64_t now)
-{
-	unsigned format = directory_format(d);
-	int64_t newest = 0;
-
-	if (n->left || n->speaks > format)
-		return false;
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
-		struct directory_node other;
-
-		if (!directory_node_at(d, i, &other) || other.left || other.n_grants > 0)
-			continue;
-		if (other.speaks <= format)
-			return true;
-		newest = other.upgraded > newest ? other.upgraded : newest;
-	}
-	return n->n_grants == 0 || now < newest + FORMAT_PATIENCE_S;
-}
-
-bool directory_awaits_any(const struct directory *d, int64_t now)
-{
-	struct directory_node n;
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
-		if (directory_node_at(d, i, &n) && directory_awaits(d, &n, now))
-			return true;
-	return false;
 }
 
 bool directory_has_member(const struct directory *d, const struct node_key *key)
@@ -363,8 +333,7 @@ enum fail directory_check_heard(const struct directory *d, const struct node_id 
 			"this node has left its cluster, so its changes are not replicated.  Run the command on "
 			"another node, and stop this node: %s stop",
 			called());
-	if (n.n_grants == 0 ||
-	    (op->kind == DIRECTORY_NODE_LANE && node_id_equal(&op->id, id) && directory_format(d) > 1))
+	if (n.n_grants == 0 || (op->kind == DIRECTORY_NODE_LANE && node_id_equal(&op->id, id)))
 		return FAIL_NONE; /* others write a lane down for it (membership.c) */
 	return fail_with(why, FAIL_REFUSED,
 			 "this node holds only some users, so it cannot change users, aliases or nodes: run the "
@@ -425,6 +394,5 @@ bool directory_replaces(const struct directory *theirs, const struct directory *
 		return false;
 	if (has_seen_all_but(&theirs->seen, &ours->seen, there.record))
 		return true;
-	return servers > 0 && servers >= count_servers(ours) && directory_format(theirs) >= directory_format(ours) &&
-	       keeps_held_users(theirs, ours, &here);
+	return servers > 0 && servers >= count_servers(ours) && keeps_held_users(theirs, ours, &here);
 }

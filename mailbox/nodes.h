@@ -7,11 +7,10 @@
  *         grant USER            a set: it holds these users alone; none: all of them
  *         key                   64 hexadecimal digits: its Ed25519 key
  *         lane N                a set: the lanes it owns
- *         format N              homes have it from now on: all members can do it
+ *         format N              the cluster's format; read only by release 1.1 and migrate/
  *         left yes              it is no member any more
  *         name                  as in its configuration
- *         speaks N              the highest format that it can do; none: 1
- *         upgraded SECONDS      … and since when
+ *         speaks N              the node's format; likewise
  *         thin yes              it may lack the bodies of messages; written by a server
  *         used N                a set: the lanes it worked with before
  *         voucher …             a member's signed statement that it belongs to the cluster (voucher.h)
@@ -48,7 +47,6 @@ struct record;
 #define NODE_LANES_MAX     2048u /* owned by one node, and as many that it worked with before; ours */
 #define NODES_MAX          1024u /* that ever were members; ours */
 #define FORMAT_SPLIT_LANES 2u    /* the first format in which lanes are divided */
-#define FORMAT_PATIENCE_S  (30 * 86400) /* that a laptop is waited for, once all others can do a new format */
 
 struct node_id { /* the first octets of the SHA-256 of its key */
 	uint8_t at[NODE_ID_LEN];
@@ -80,7 +78,6 @@ struct directory_node {
 	bool left;
 	bool thin;
 	unsigned speaks;             /* the highest format that it can do … */
-	int64_t upgraded;            /* … and since when; 0: not known */
 	struct view addresses[NODE_ADDRESSES_MAX];
 	unsigned n_addresses;
 	unsigned n_grants;           /* 0: it holds every user */
@@ -100,9 +97,6 @@ FAIL_CHECK enum fail directory_node_named(const struct directory *d, struct view
 
 /* That homes have from now on (mailbox.h, home_format): the highest that all members can do. */
 unsigned directory_format(const struct directory *d);
-/* Whether the change to the next format waits for this node; and for any. */
-bool directory_awaits(const struct directory *d, const struct directory_node *n, int64_t now);
-bool directory_awaits_any(const struct directory *d, int64_t now);
 
 /* True if the node is a *server*: a full member that has all mail of the users that it holds. */
 static inline bool directory_node_is_server(const struct directory_node *n)

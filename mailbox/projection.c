@@ -10,23 +10,7 @@
 
 #include "lib/base/banned.h"
 
-#define PROJECTION_FORMAT 4u /* programs that support this format send projections */
 #define SUBJECT           "directory of a limited node\n"
-
-bool directory_is_projected(const struct directory *d)
-{
-	struct directory_node n;
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
-		if (directory_node_at(d, i, &n) && !n.left && n.n_grants == 0 && n.speaks < PROJECTION_FORMAT)
-			return false;
-	return true;
-}
-
-bool directory_is_withheld(const struct directory *d, const struct node_id *me, const struct node_id *node)
-{
-	return directory_is_limited(d, node) && (directory_is_limited(d, me) || directory_is_projected(d));
-}
 
 bool projection_needs_server(const struct directory *d, const struct node_id *me, struct view address)
 {
@@ -159,11 +143,4 @@ struct directory *directory_project(const struct directory *d, const struct dire
 	write_trees(projection, redacted, c);
 	write_commit(projection, c);
 	return projection;
-}
-
-bool commit_is_projection(struct view commit)
-{
-	struct commit parsed;
-
-	return commit_parse(commit, &parsed, NULL) == FAIL_NONE && view_starts(parsed.message, VIEW(SUBJECT));
 }

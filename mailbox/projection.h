@@ -9,11 +9,6 @@
 
 #include "mailbox/directory.h"
 
-/* True if all full members send projections.  Until then none does: a limited node would alternate between the
- * projection and the whole directory, which it gets from the older member anyway. */
-bool directory_is_projected(const struct directory *d);
-/* True if `me` must not send the directory itself to that node.  A limited node sends another none at all. */
-bool directory_is_withheld(const struct directory *d, const struct node_id *me, const struct node_id *node);
 /* True if `me` is a limited node that must leave this recipient to a server.  It lacks the stored delimiters, and must
  * discard or refuse nothing by a projection that may be months old. */
 bool projection_needs_server(const struct directory *d, const struct node_id *me, struct view address);
@@ -27,8 +22,6 @@ struct directory *directory_redact(const struct directory *d, const struct direc
 struct directory *directory_project(const struct directory *d, const struct directory *redacted,
 				    const struct directory_node *node, struct change *c);
 
-/* True if these are the bytes of a projection's commit. */
-bool commit_is_projection(struct view commit);
 /* True if `d` has more about some user than the node's projection would. */
 bool directory_exceeds_projection(const struct directory *d, const struct directory_node *node);
 

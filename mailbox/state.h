@@ -82,7 +82,6 @@ struct home {
 	struct sorted_set by_name;   /* entries in order of name; empty until first asked for */
 	struct sorted_set by_id;     /* entries whose mailboxes have been read, in order of id */
 	struct sorted_set unindexed; /* in git's order */
-	bool is_composed;            /* home_names_are_composed is known to hold */
 };
 
 extern const struct sorted_kind home_entries_in_git_order, home_lines_by_key;

@@ -54,8 +54,8 @@ struct checking {
 unsigned loop_account_traits(const struct home *h)
 {
 	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (home_has_purges(h) ? ACCOUNT_HAS_PURGES : 0u) |
-	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_names_are_composed(h) ? 0u : ACCOUNT_NEEDS_REPAIR) |
-	       (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) | (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) |
+	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) |
+	       (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) |
 	       (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u);
 }
 

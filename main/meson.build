@@ -3,7 +3,7 @@ uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme',
   'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/parsing.h', 'helper/pool.h', 'helper/spawner.h',
   'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'conf', 'backup', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'ical', 'groupware', 'admin', 'node', 'node/domain_reports',
-  'node/delivery', 'node/push', 'node/http', 'main/offline']
+  'node/delivery', 'node/push', 'node/http', 'migrate', 'main/offline']
 public = ['backup_services.h']
 
 # All but main.c, so that tests can link it.
@@ -43,7 +43,7 @@ mainlib = static_library('mainlib',
   'settings.c',
   kwargs: module, dependencies: [threads, crypto, ev, jansson])
 
-program_parts = [mainlib, offline, http, push, delivery, node_reports, node, conf, admin, davd, import_engine, groupware, bucket_service, dns_service, ldap_service, credentials_service, system_service, backup, outbound, erasure, cluster, import_connection, import_host, import_sources, webpush, webauthn, oidc, age, acme, imapd, popd,
+program_parts = [mainlib, offline, migrate, http, push, delivery, node_reports, node, conf, admin, davd, import_engine, groupware, bucket_service, dns_service, ldap_service, credentials_service, system_service, backup, outbound, erasure, cluster, import_connection, import_host, import_sources, webpush, webauthn, oidc, age, acme, imapd, popd,
   managesieve, httpd, jmapd, sendmail, smtpd, replicate, auth, queue, dnspublish, dnscheck, helper, bayes, external_filters, score, reports, mailauth, search, sieve, ical, mime, net, merge,
   msgtrace, mailbox, objstore, xml, confine, base]
 program_needs = [threads, crypto, ssl, argon2, jansson, nghttp2, ev, idn2, unbound, curl, git2, xxhash, deflate, zlib,

@@ -20,7 +20,6 @@
 #include "main/subsystems.h"
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/place.h"
-#include "replicate/erasure/redaction.h"
 #include "replicate/cluster/rescue.h"
 #include "conf/conf_spool.h"
 #include "sendmail/spool.h"
@@ -40,7 +39,7 @@
 #include "main/loop.h"
 #include "mime/mime.h"
 #include "lib/net/listen.h"
-#include "mailbox/store_format.h"
+#include "migrate/migrate.h"
 #include "queue/outbound/sender.h"
 
 #include "lib/base/banned.h"
@@ -184,6 +183,15 @@ static enum fail open_objects(struct node *n, const struct conf *conf, struct fa
 	}
 }
 
+static void migrate_data(struct node *n, const struct conf *conf)
+{
+	struct migration m = { .store = n->store, .data = conf->data, .node = view_str(conf->name),
+			       .id = identity_id(n->identity), .clock = n->clock, .rng = n->rng, .directory = &n->directory };
+
+	migrate_run(&m);
+	n->redaction = m.credentials;
+}
+
 static enum fail open_store(struct serving *s, const struct conf *conf, struct failure *why)
 {
 	struct buf path;
@@ -195,8 +203,7 @@ static enum fail open_store(struct serving *s, const struct conf *conf, struct f
 		f = rescue_load_directory(s->node.store, s->node.identity, conf->data, &s->node.directory, why);
 	if (f != FAIL_NONE)
 		return f;
-	store_format_enter(s->node.store, s->node.directory);
-	redaction_replace_directory(s->node.store, conf->data, identity_id(s->node.identity), &s->node.directory);
+	migrate_data(&s->node, conf);
 	buf_init(&path, 4096);
 	buf_printf(&path, "%s/summaries", conf->data);
 	buf_putc(&path, '\0');

@@ -15,7 +15,6 @@
 #include "replicate/cluster/joining.h"
 #include "replicate/cluster/links.h"
 #include "replicate/erasure/purging.h"
-#include "replicate/erasure/redaction.h"
 #include "replicate/erasure/sealing.h"
 #include "replicate/projections.h"
 #include "main/loop.h"
@@ -55,7 +54,6 @@ static void put_in_force(struct node *n, struct directory *next)
 	jmap_desk_check(n->jmap, next);
 	groupware_check(n->host->groupware, next);
 	purging_look_at_all(n->purging);
-	redaction_wake(n->redaction);
 	upkeep_wake(n->upkeep);
 	settings_note_members(serving_of(n->host));
 	indexing_look_at_all(n->indexing);
@@ -105,10 +103,8 @@ enum fail node_join_directory(struct node *n, struct fetched *fetched, struct fa
 
 	pthread_mutex_lock(&n->changing);
 	ours = node_directory(n);
-	f = redaction_note_fetched(n->redaction, n->host->data, fetched, why);
-	if (f == FAIL_NONE)
-		f = membership_join_directory(n->store, n->clock, view_str(n->name), identity_id(n->identity), ours,
-					      fetched, &next, why);
+	f = membership_join_directory(n->store, n->clock, view_str(n->name), identity_id(n->identity), ours, fetched,
+				      &next, why);
 	if (f == FAIL_NONE && !oid_equal(directory_commit(next), directory_commit(ours))) {
 		log_say(LOG_INFO, "directory-joined", "commit", oid_hex(directory_commit(next)).s, NULL);
 		put_in_force(n, next);

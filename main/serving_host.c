@@ -10,6 +10,7 @@
 #include "lib/base/clock.h"
 #include "main/node_cluster.h"
 #include "main/settings.h"
+#include "migrate/migrate.h"
 #include "node/budget.h"
 #include "node/catch_up.h"
 #include "node/delivery/filter_health.h"
@@ -34,7 +35,6 @@
 #include "queue/outbound/notice.h"
 #include "queue/outbound/sender.h"
 #include "replicate/cluster/links.h"
-#include "replicate/erasure/redaction.h"
 #include "replicate/erasure/sealing.h"
 #include "replicate/mover.h"
 
@@ -211,7 +211,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 	thinning_status(serving_of(h)->thinning, &out->disk_use);
 	reporting_status(n->reporting, &out->reports);
 	pickup_status(serving_of(h)->pickup, &out->pickup);
-	redaction_status(n->redaction, &out->redaction);
+	out->redaction = n->redaction;
 	purging_status(n->purging, &out->purging);
 	sealing_status(n->sealing, &out->sealing);
 	label_keys_status(serving_of(h)->label_keys, &out->label_keys);
@@ -310,6 +310,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.facts = n->facts,
 		.share_homes = host_share_homes,
 		.change_home = host_change_home,
+		.migrate_account = migrate_account,
 		.begin_change = host_begin_change,
 		.tell_directory = host_tell_directory,
 		.adopt = host_adopt,

@@ -64,7 +64,6 @@
 #include "replicate/cluster/sealed_users.h"
 #include "replicate/cluster/user_address.h"
 #include "replicate/cluster/user_stats.h"
-#include "replicate/erasure/redaction.h"
 #include "replicate/projections.h"
 #include "services/bucket/bucket.h"
 #include "services/ldap/service.h"
@@ -324,7 +323,6 @@ static void create_replication(struct node *n)
 	n->projections = projections_create(&n->id);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_init(&n->workers[i], n, i);
-	n->redaction = redaction_start(n->host, &n->changing);
 	node_start_links(n, s->conf, s->moved);
 }
 
@@ -350,7 +348,6 @@ static void stop_replication(struct node *n)
 
 static void destroy_replication(struct node *n)
 {
-	redaction_destroy(&n->redaction);
 	projections_destroy(&n->projections);
 	peer_lag_destroy(&n->lag);
 }

@@ -24,7 +24,6 @@ struct node_host;
 struct links;
 struct projections;
 struct purging;
-struct redaction;
 struct indexing;
 struct upkeep;
 struct dns;
@@ -83,7 +82,7 @@ struct node {
 	struct purging *purging;
 	struct sealing *sealing; /* replicate/erasure/sealing.h */
 	struct projections *projections; /* of the directory, for limited members */
-	struct redaction *redaction;
+	struct failure redaction; /* why other users' credentials were not erased at startup */
 	struct upkeep *upkeep;
 	struct watch *waking; /* of snoozed mail (waking.h) */
 	struct indexing *indexing; /* of mail, for searches */

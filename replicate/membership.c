@@ -2,9 +2,7 @@
 #include "replicate/membership.h"
 
 #include "lib/base/clock_steady.h"
-#include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
-#include "mailbox/converged.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/store_format.h"
 #include "mailbox/thin/leaver.h"
@@ -16,7 +14,6 @@
 #include "lib/base/banned.h"
 
 #define DUTIES_MS  60000 /* interval between checks for duties while nothing happens */
-#define QUIET_MS   60000 /* age of a link from which its first merges count as done */
 #define TELL_LOOKS 100u  /* polls of a user before the head is sent again */
 
 enum fail standing_check(const struct standing *s, struct failure *why)
@@ -144,43 +141,11 @@ static void hold_for_others(struct membership *m)
 
 /* Duties.
  *
- * A full member makes these directory changes on its own, one at a time.  It records the format that it and its linked
- * laptops support, and the lane that such a laptop now uses, because no node accepts a laptop's directory.  It also
- * records which members are thin, gives lanes to members that have few, signs vouchers, and removes the laptops of
- * users who have left. */
+ * A full member makes these directory changes on its own, one at a time.  It records the lane that a linked laptop now
+ * uses, because no node accepts a laptop's directory.  It also records which members are thin, gives lanes to members
+ * that have few, signs vouchers, and removes the laptops of users who have left. */
 
-/* True if the next format waits for a node.  The timeout for a laptop uses the trusted clock. */
-static bool format_waits(const struct membership *m, const struct directory *d)
-{
-	return directory_awaits_any(d, m->trust ? clock_trust_for_age(m->trust, FORMAT_PATIENCE_S)
-						: clock_unix_s(m->clock));
-}
-
-/* DIRECTORY_NODE_SPEAKS raises the format by the wall clock, which may have stopped waiting too early. */
-static bool may_note_format(const struct membership *m, const struct directory *d)
-{
-	return format_waits(m, d) == directory_awaits_any(d, clock_unix_s(m->clock));
-}
-
-/* True if a linked member runs an older program than its record says.  That program does not correct the record itself,
- * and the next format must wait for it again. */
-static bool peer_was_downgraded(struct membership *m, const struct directory *d, struct directory_op *op)
-{
-	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
-		const struct link *l = peers_slot(m->peers, slot);
-		struct directory_node n;
-
-		if (!l || !directory_node(d, link_id(l), &n) || n.left || link_format_max(l) >= n.speaks)
-			continue;
-		if (link_format_max(l) == 1) /* a record has no line for that */
-			continue;
-		*op = (struct directory_op){ .kind = DIRECTORY_NODE_SPEAKS, .id = n.id, .speaks = link_format_max(l) };
-		return may_note_format(m, d);
-	}
-	return false;
-}
-
-static bool laptop_has_news(struct membership *m, const struct directory *d, struct directory_op *op)
+static bool laptop_has_new_lane(struct membership *m, const struct directory *d, struct directory_op *op)
 {
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		const struct link *l = peers_slot(m->peers, slot);
@@ -188,15 +153,9 @@ static bool laptop_has_news(struct membership *m, const struct directory *d, str
 
 		if (!l || !directory_node(d, link_id(l), &n) || n.left || n.n_grants == 0)
 			continue;
-		*op = (struct directory_op){ .id = n.id, .speaks = link_format_max(l), .to = link_lane(l) };
-		if (n.speaks < op->speaks && may_note_format(m, d)) {
-			op->kind = DIRECTORY_NODE_SPEAKS;
+		*op = (struct directory_op){ .kind = DIRECTORY_NODE_LANE, .id = n.id, .to = link_lane(l) };
+		if (n.lane != op->to && directory_may_work_with(d, &n, op->to))
 			return true;
-		}
-		if (n.lane != op->to && directory_may_work_with(d, &n, op->to)) {
-			op->kind = DIRECTORY_NODE_LANE;
-			return true;
-		}
 	}
 	return false;
 }
@@ -247,44 +206,17 @@ static bool peer_needs_voucher(struct membership *m, const struct directory *d, 
 	return false;
 }
 
-/* True if all other full members are linked, and nothing is left to exchange with them. */
-static bool is_level_with_all(const struct membership *m, const struct directory *d)
-{
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
-		struct link_stats s = { 0 };
-		struct directory_node n;
-
-		if (!directory_node_at(d, i, &n) || n.left || n.n_grants > 0 || node_id_equal(&n.id, &m->me))
-			continue;
-		if (peers_link(m->peers, &n.id))
-			link_stats(peers_link(m->peers, &n.id), &s);
-		if (!s.compared || s.fetches > 0 || s.unconfirmed > 0 ||
-		    clock_steady_ms(m->clock) - s.opened_ms < QUIET_MS)
-			return false;
-	}
-	return there_is_another(d, &m->me, &m->me);
-}
-
 static bool has_duty(struct membership *m, const struct directory *d, struct directory_op *op)
 {
-	unsigned speaks = m->speaks ? m->speaks : FORMAT_MAX;
 	struct directory_node me;
 	uint32_t lane;
 
-	if (speaks == 1 || !directory_node(d, &m->me, &me) || me.left || me.n_grants > 0)
+	if (!directory_node(d, &m->me, &me) || me.left || me.n_grants > 0)
 		return false;
-	if (peer_was_downgraded(m, d, op))
-		return true;
-	*op = (struct directory_op){ .kind = DIRECTORY_NODE_SPEAKS, .id = m->me, .speaks = speaks };
-	if (me.speaks != speaks || (directory_format(d) < speaks && !format_waits(m, d)))
-		return true;
-	if (thinness_has_changed(m, d, op) || laptop_has_news(m, d, op))
+	if (thinness_has_changed(m, d, op) || laptop_has_new_lane(m, d, op))
 		return true;
 	*op = (struct directory_op){ .kind = DIRECTORY_NODE_LANE, .id = m->me };
 	if (directory_lane_is_contested(d, &m->me, me.lane) && directory_lane_next(d, &m->me, &lane)) /* (B6) */
-		return true;
-	*op = directory_op_converged(&me);
-	if (directory_format(d) >= FORMAT_RUNS && !directory_has_converged(d) && is_level_with_all(m, d))
 		return true;
 	*op = (struct directory_op){ .kind = DIRECTORY_NODE_GIVE, .other = m->me };
 	return may_give_lanes(m, d) && (directory_has_poor(d, &m->me, &op->id) || peer_needs_voucher(m, d, &me, op));
@@ -345,25 +277,9 @@ void membership_changed(struct membership *m)
 	m->changing = false;
 }
 
-/* Logs when all members support a newer format, which accounts use from then on. */
-static void look_at_format(struct membership *m)
-{
-	struct directory *d = m->host->directory(m->host);
-	unsigned format = directory_format(d);
-
-	if (m->format && format > m->format)
-		log_say(LOG_INFO, "format-changed", "meaning",
-			"all nodes support a newer format, so mail is stored in it from now on; older versions "
-			"cannot join",
-			NULL);
-	m->format = format;
-	directory_unref(&d);
-}
-
 void membership_begin(struct membership *m)
 {
 	m->has_duties = true;
-	look_at_format(m);
 	m->lost = own_lane(m);
 	if (m->copy)
 		hold(m);
@@ -456,7 +372,6 @@ void membership_note_removed(struct membership *m, bool removed)
 void membership_directory_moved(struct membership *m)
 {
 	m->has_duties = true;
-	look_at_format(m);
 	look_for_lane(m);
 	if (is_told(m))
 		let_go(m);

@@ -81,7 +81,6 @@ struct membership {
 	struct peers *peers;
 	struct objstore *store;
 	struct clock *clock;
-	struct clock_trust *trust; /* NULL: `clock` is trusted */
 	struct node_id me;
 	struct evp_pkey_st *signer; /* this node's private key; NULL: it signs no vouchers */
 	int64_t patience_ms;        /* the writer timeout */
@@ -96,7 +95,6 @@ struct membership {
 	int64_t young_until; /* monotonic clock; 0: the startup hold has not ended */
 	struct oid told;     /* the directory of the last full member whose link has closed */
 	bool dismissed;      /* a full member closed its link because this node has left */
-	unsigned format;     /* last known account format; 0: not known yet */
 	bool has_duties;     /* duties may be due: check on the next tick */
 	bool changing;       /* a duty is in progress */
 	int64_t duties_at;   /* monotonic clock: time of the next periodic check for duties */

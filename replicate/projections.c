@@ -113,7 +113,7 @@ static bool has_readers(const struct projections *p, const struct directory *d)
 
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES) && !any; i++)
 		any = limited_member_at(d, i, &n);
-	return any && !directory_is_limited(d, &p->me) && directory_is_projected(d);
+	return any && !directory_is_limited(d, &p->me);
 }
 
 /* Brings `to` from `was` to `d`.  Readers wait only while objects are inserted, and see no commit before its objects.
@@ -202,7 +202,7 @@ bool projections_commit(struct projections *p, const struct node_id *node, struc
 	if (!p)
 		return false;
 	pthread_mutex_lock(&p->lock);
-	withheld = directory_is_withheld(p->directory, &p->me, node);
+	withheld = directory_is_limited(p->directory, node);
 	n = find_node(p->projected, node);
 	if (withheld)
 		*out = n ? n->commit : (struct oid){ { 0 } };

@@ -38,7 +38,6 @@ static enum fail restore_record(const struct readmission *r, const struct direct
 				   .name = v->name,
 				   .id = node_id_of_key(&v->key),
 				   .key = v->key,
-				   .speaks = directory_format(d),
 				   .voucher = v };
 	enum fail f = FAIL_NONE;
 

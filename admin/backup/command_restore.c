@@ -515,17 +515,10 @@ static enum fail bring_lost(struct bringing *b, const struct directory *d, struc
 		b->is_lost = true;
 		f = bring_user(b, user, why);
 		b->is_lost = false;
-		return f;
+		return f == FAIL_NONE ? b->ctx->host->migrate_account(b->ctx->host, user, why) : f;
 	}
 	if (b->ctx->caller || !placement_next_holder(d, user, &at, &holder))
 		return fail_with(why, FAIL_LATER, "the holders of %s are changing; repeat the command", b->address.s);
-	while (holder.speaks < FORMAT_RUNS)
-		if (!placement_next_holder(d, user, &at, &holder))
-			return fail_with(
-				why, FAIL_REFUSED,
-				"the holder of %s runs an older release, which cannot restore a lost account; upgrade it, "
-				"and repeat the command",
-				b->address.s);
 	call = call_for(b, view_str(b->address.s));
 	f = remote_call_node(b->ctx, &holder.id, &call, why);
 	if (f == FAIL_NONE)

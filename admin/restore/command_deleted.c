@@ -9,6 +9,7 @@
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
+#include "lib/base/user_input.h"
 #include "mime/isolation.h"
 #include "mime/mime.h"
 
@@ -399,6 +400,8 @@ static enum fail put_back(struct search *s, struct view user, struct failure *wh
 			f = h->change_home(h, user, undelete_op(s, &s->found[i], end - i), &came, why);
 		if (f == FAIL_NONE)
 			tell_back(s, &s->found[i], came);
+		if (f == FAIL_NONE && !user_input_is_composed(s->found[i].mailbox)) /* deleted under an earlier release */
+			f = h->migrate_account(h, user, why);
 	}
 	return f;
 }

@@ -5,7 +5,6 @@
  * the other side has seen a different change.  Its mailbox then shows that it never had the message. */
 #include <stdlib.h>
 
-#include "mailbox/converged.h"
 #include "mailbox/presence.h"
 #include "mailbox/safeguard/safeguard_state.h"
 #include "mailbox/seal/seal_progress.h"
@@ -282,7 +281,7 @@ bool amending_doubts(const struct amending *a, const struct home *side, struct s
 /* True if a removal of the message from before format 6 would have left an entry, or have reached every server. */
 static bool would_know_of_removal(const struct safeguard *by, const struct home *side, const struct message *m)
 {
-	return by->run.id != 0 && (is_recent(by, side, m) || (by->directory && directory_has_converged(by->directory)));
+	return by->run.id != 0 && is_recent(by, side, m);
 }
 
 static bool is_suspect(const struct amending *a, const struct home *side, const struct message *m, enum testimony said)

@@ -292,8 +292,10 @@ static enum fail found(struct founding *s, struct init_from_result *out, struct 
 		f = drop_record(s, &source, VIEW("work"), why);
 	if (f == FAIL_NONE)
 		f = place_renew(s->conf->data, why); /* (I3) */
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
+		stopped_migrate(s->host, &s->directory);
 		f = each_home(s, &source, count, why);
+	}
 	out->users = directory_count(s->directory, DIRECTORY_USERS);
 	out->messages = s->messages;
 	return f;

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'lib/confine', 'lib/net', 'lib/auth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'mime',
   'merge', 'replicate', 'replicate/cluster', 'replicate/erasure', 'filter/score', 'sendmail', 'conf', 'backup',
   'import/sources', 'import/host', 'import', 'services/system', 'services/dns', 'services/bucket', 'groupware',
-  'import/engine', 'admin']
+  'import/engine', 'admin', 'migrate']
 public = ['backup_prune.h', 'import.h', 'init.h', 'init_from.h', 'self_signed.h', 'setup.h', 'stopped.h', 'thin_conf.h']
 
 offline = static_library('offline',

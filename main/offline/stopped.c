@@ -16,11 +16,11 @@
 #include "mailbox/seal/seal.h"
 #include "mailbox/store_format.h"
 #include "mailbox/system_account.h"
+#include "migrate/migrate.h"
 #include "conf/conf_store.h"
 #include "conf/host.h"
 #include "replicate/cluster/place.h"
 #include "replicate/cluster/rescue.h"
-#include "replicate/erasure/redaction.h"
 #include "replicate/membership.h"
 
 #include "lib/base/banned.h"
@@ -31,6 +31,7 @@ struct stopped {
 	struct identity *identity;
 	struct directory *newest;
 	struct failure damage;
+	bool is_migrated;
 };
 
 static struct stopped *stopped_of(struct node_host *h)
@@ -44,6 +45,21 @@ static struct directory *newest_directory(struct node_host *h)
 	return directory_ref(stopped_of(h)->newest);
 }
 
+void stopped_migrate(struct node_host *h, struct directory **newest)
+{
+	migrate_run(&(struct migration){ .store = h->store, .data = h->data, .node = view_str(h->name),
+					 .id = identity_id(h->identity), .clock = h->clock, .rng = h->rng,
+					 .directory = newest });
+}
+
+/* Precedes every change.  A command that only reads leaves old data to the old program. */
+static void migrate_once(struct stopped *s)
+{
+	if (!s->is_migrated)
+		stopped_migrate(&s->host, &s->newest);
+	s->is_migrated = true;
+}
+
 static enum fail change_directory(struct node_host *h, struct directory_op *op, struct failure *why)
 {
 	struct stopped *s = stopped_of(h);
@@ -54,6 +70,7 @@ static enum fail change_directory(struct node_host *h, struct directory_op *op, 
 		f = directory_check_heard(s->newest, identity_id(h->identity), op, why);
 	if (f != FAIL_NONE)
 		return f;
+	migrate_once(stopped_of(h));
 	op->time = clock_unix_s(h->clock);
 	op->node = view_str(h->name);
 	op->lane = directory_lane(s->newest, identity_id(h->identity));
@@ -84,11 +101,9 @@ static enum fail join_directory(struct node_host *h, struct fetched *theirs, str
 {
 	struct stopped *s = stopped_of(h);
 	struct directory *next;
-	enum fail f = redaction_note_fetched(NULL, h->data, theirs, why);
+	enum fail f = membership_join_directory(h->store, h->clock, view_str(h->name), identity_id(h->identity),
+						s->newest, theirs, &next, why);
 
-	if (f == FAIL_NONE)
-		f = membership_join_directory(h->store, h->clock, view_str(h->name), identity_id(h->identity),
-					      s->newest, theirs, &next, why);
 	if (f == FAIL_NONE) {
 		directory_unref(&s->newest);
 		s->newest = next;
@@ -248,8 +263,10 @@ static enum fail change_home_alone(struct node_host *h, struct view user, struct
 {
 	enum fail f = check_alone(stopped_of(h), why);
 
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
+		migrate_once(stopped_of(h));
 		return change_home(h, user, op, n, why);
+	}
 	op_unref(&op);
 	return f;
 }
@@ -336,6 +353,7 @@ static void serve_stopped(const struct conf *conf, int fd)
 	if (f == FAIL_NONE)
 		f = check_alone(stopped_of(h), &why);
 	if (f == FAIL_NONE) {
+		migrate_once(stopped_of(h));
 		h->change_home = change_home;
 		control_serve(fd, h, NULL);
 	} else {

@@ -10,6 +10,9 @@
 /* Opens a stopped node's store as a host for the command line.  `conf` must outlive the host.  FAIL_CONFLICT: another
  * process has the store open. */
 enum fail stopped_open(const struct conf *conf, struct node_host **out, struct failure *why);
+/* Converts data of an earlier release (migrate/migrate.h), for a caller that changes the store without the host's
+ * functions.  *newest is its reference to the directory. */
+void stopped_migrate(struct node_host *h, struct directory **newest);
 void stopped_close(struct node_host **h);
 
 /* Serves one control call (admin/control.h) for the stopped node in a child process, which runs as the owner of the

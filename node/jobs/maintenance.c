@@ -12,7 +12,6 @@
 #include "mailbox/users/room_policy.h"
 #include "node/jobs/clock_record.h"
 #include "node/jobs/lost_bodies.h"
-#include "node/jobs/mailbox_repair.h"
 #include "node/jobs/make_room.h"
 #include "node/jobs/quota_notice.h"
 #include "node/node_accounts.h"
@@ -222,8 +221,6 @@ static enum fail look_at_home(struct visit *v, bool in_round, struct failure *wh
 		v->patience_s = 0;
 	if (f == FAIL_NONE && in_server_round)
 		f = expire(v, why); /* the servers' rules apply */
-	if (f == FAIL_NONE)
-		f = mailbox_repair_run(v->upkeep->node, v->user, v->home, why);
 	return f;
 }
 
@@ -248,7 +245,7 @@ static void look_at(struct upkeep *u, const struct directory *d, const struct ex
 		log_begin(&l, LOG_WARN, "upkeep-failed");
 		log_view(&l, "user", user);
 		log_text(&l, "error", why.text);
-		log_text(&l, "meaning", "a deletion, quota warning or repair did not complete; it will be retried");
+		log_text(&l, "meaning", "a deletion or quota warning did not complete; it will be retried");
 		log_end(&l);
 	}
 	home_unref(&v.home);
@@ -341,12 +338,6 @@ static void add_soon(struct upkeep *u, struct view user)
 	pthread_mutex_unlock(&u->lock);
 }
 
-static bool add_to_repair(void *ctx, struct view user)
-{
-	add_soon(ctx, user);
-	return true;
-}
-
 static void note_user_change(void *ctx, struct view user)
 {
 	struct upkeep *u = ctx;
@@ -371,8 +362,6 @@ static void run_maintenance(void *ctx)
 	struct upkeep *u = ctx;
 	int64_t delay_ms;
 
-	if (!u->has_run) /* after an upgrade, names should be repaired before their users log in */
-		(void)account_index_each(u->node->host->accounts, ACCOUNT_NEEDS_REPAIR, add_to_repair, u);
 	if (!u->has_run || now_ms(u) - u->accounts_saved_ms >= SAVE_MS)
 		save_accounts(u);
 	user_stats_maintain(u->node->host->user_stats);
@@ -414,7 +403,7 @@ void upkeep_look(struct upkeep *u, struct view user, struct home *h, struct sour
 	if (f == FAIL_NONE && !due)
 		f = make_room_is_due(d, user, h, s, &due, NULL);
 	s->n_missing = n_missing;
-	if (due || f == FAIL_AGAIN || mailbox_repair_is_due(h))
+	if (due || f == FAIL_AGAIN)
 		add_soon(u, user);
 	directory_unref(&d);
 }

@@ -6,8 +6,8 @@
  * what it has left undone for a day.  So normally one node does the work, without coordination.  If two do, their
  * changes merge.
  *
- * The same job repairs mailbox names (mailbox_repair.h), beginning at startup.  It also saves the clock record
- * (clock_record.h) and the account index (replicate/cluster/account_index.h). */
+ * The same job saves the clock record (clock_record.h) and the account index
+ * (replicate/cluster/account_index.h). */
 #ifndef NODE_JOBS_MAINTENANCE_H
 #define NODE_JOBS_MAINTENANCE_H
 

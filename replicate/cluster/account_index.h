@@ -17,8 +17,7 @@ enum account_trait {
 	ACCOUNT_HAS_QUEUE = 1 << 0,
 	ACCOUNT_HAS_PURGES = 1 << 1,
 	ACCOUNT_SHARES = 1 << 2,
-	ACCOUNT_NEEDS_REPAIR = 1 << 3, /* of mailbox names */
-	ACCOUNT_SNOOZES = 1 << 4,
+	ACCOUNT_SNOOZES = 1 << 4,    /* release 1.1 may have saved bit 3 */
 	ACCOUNT_SEALED = 1 << 5,     /* now, or at an earlier time */
 	ACCOUNT_SUBSCRIBES = 1 << 6, /* to calendars */
 	ACCOUNT_UNREADABLE = 1 << 7, /* such an account is not saved, so the next start reads it */

@@ -102,7 +102,7 @@ struct node_status {
 	struct failure pickup; /* why mail stays in the maildrop (node/delivery/pickup.h); FAIL_NONE: none does */
 	struct node_disk_use disk_use;
 	size_t overdue_handover;  /* as peers_overdue_handover (replicate/peers.h) */
-	struct failure redaction; /* why other users' credentials are not erased (redaction.h); FAIL_NONE: none failed */
+	struct failure redaction; /* why other users' credentials are not erased (migrate.h); FAIL_NONE: none failed */
 	struct failure sealing;   /* why an account's old mail is not converted or erased (sealing.h); likewise */
 	struct failure purging;   /* as purging_status (purging.h) */
 	struct failure label_keys; /* as label_keys_status (queue/outbound/label_keys.h) */
@@ -199,7 +199,9 @@ struct node_host {
 	/* The same on a stopped node.  FAIL_LATER: it has other nodes, and must run for this.  NULL on a running one. */
 	enum fail (*change_home_alone)(struct node_host *h, struct view user, struct op *op, unsigned *n,
 				       struct failure *why);
-	/* The same, but returns at once.  NULL on a stopped node. */
+	/* Converts what a command has brought back from an earlier release (migrate/migrate.h).  NULL on a stopped node. */
+	enum fail (*migrate_account)(struct node_host *h, struct view user, struct failure *why);
+	/* As change_home, but returns at once.  NULL on a stopped node. */
 	void (*begin_change)(struct node_host *h, struct view user, struct op *op, struct home_change *c);
 	/* Waits until another member that holds all users has the newest directory: before a node is let in.  FAIL_LATER: none
 	 * has, for 10 s.  NULL on a stopped node. */

@@ -140,7 +140,7 @@ enum fail joining_send_directory(struct joining_wire *w, struct node_host *h, co
 	enum fail f;
 
 	oid_set_init(&s.sent, rng_u64(h->rng));
-	if (directory_is_withheld(d, identity_id(h->identity), &s.reader))
+	if (directory_is_limited(d, &s.reader))
 		f = send_projection(&s, identity_id(h->identity), d, why);
 	else
 		f = send_stored(&s, directory_commit(d), why);
@@ -157,11 +157,15 @@ static enum fail add_node(struct node_host *h, const struct joining_request *r, 
 {
 	enum fail f = FAIL_CONFLICT;
 
+	if (r->format < FORMAT_MAX)
+		return fail_with(why, FAIL_REFUSED,
+				 "this cluster stores mail in format %u, but posthorn on the new node supports only format "
+				 "%u: upgrade the new node, then join again",
+				 FORMAT_MAX, r->format);
 	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++) {
 		struct directory_op op = {
 			.kind = DIRECTORY_NODE_ADD,
 			.name = r->name,
-			.speaks = r->format,
 			.id = node_id_of_key(key),
 			.other = *identity_id(h->identity),
 			.key = *key,

@@ -736,7 +736,6 @@ struct links *links_start(const struct links_node *node)
 					      .peers = ls->peers,
 					      .store = node->store,
 					      .clock = node->clock,
-					      .trust = node->trust,
 					      .me = node->id,
 					      .signer = identity_signer(node->identity),
 					      .patience_ms = node->patience_ms,

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'objstore', 'mailbox', 'mime', 'msgtrace', 'replicate', 'replicate/cluster']
-public = ['erased_mail.h', 'erasure_query.h', 'form_batch.h', 'purge_pieces.h', 'purging.h', 'redaction.h', 'remnants.h',
+public = ['erased_mail.h', 'erasure_query.h', 'form_batch.h', 'purge_pieces.h', 'purging.h', 'remnants.h',
   'seal_substitute.h', 'sealing.h']
 
 erasure = static_library('erasure',
@@ -8,7 +8,6 @@ erasure = static_library('erasure',
   'form_batch.c',
   'purge_pieces.c',
   'purging.c',
-  'redaction.c',
   'remnants.c',
   'seal_convert.c',
   'seal_erase.c',

@@ -89,22 +89,6 @@ static void the_order_of_names_follows_changes(void **state)
 	assert_false(home_has_children(t->home, VIEW("INBOX")));
 }
 
-static void a_decomposed_name_is_noticed_after_composed_ones(void **state)
-{
-	struct box_test *t = *state;
-	struct op *batch = NULL;
-
-	create_many(t);
-	assert_true(home_names_are_composed(t->home));
-	assert_int_equal(named(t, OP_CREATE, VIEW("Bu\xcc\x88ro"), VIEW_NONE), FAIL_NONE);
-	assert_false(home_names_are_composed(t->home));
-	assert_int_equal(named(t, OP_DELETE, VIEW("Bu\xcc\x88ro"), VIEW_NONE), FAIL_NONE);
-	assert_true(home_names_are_composed(t->home));
-	add(&batch, OP_SUBSCRIBE, "Bu\xcc\x88ro");
-	assert_int_equal(apply(t, batch), FAIL_NONE);
-	assert_false(home_names_are_composed(t->home));
-}
-
 static void replaced_lines_do_not_accumulate(void **state)
 {
 	struct box_test *t = *state;
@@ -199,7 +183,6 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(a_batch_in_which_all_steps_fail_makes_no_commit, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_order_of_names_follows_changes, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_decomposed_name_is_noticed_after_composed_ones, setup, teardown),
 		cmocka_unit_test_setup_teardown(replaced_lines_do_not_accumulate, setup, teardown),
 		cmocka_unit_test_setup_teardown(loading_the_next_state_reads_only_what_changed, setup, teardown),
 		cmocka_unit_test_setup_teardown(updating_a_table_reads_only_what_changed, setup, teardown),

@@ -36,14 +36,13 @@ static void change(struct directory **d, struct directory_op op)
 	*d = next;
 }
 
-static void add_node(struct directory **d, unsigned node, struct view grant, unsigned speaks)
+static void add_node(struct directory **d, unsigned node, struct view grant)
 {
 	change(d, (struct directory_op){ .kind = node == SERVER ? DIRECTORY_NODE_FOUND : DIRECTORY_NODE_ADD,
 					 .name = VIEW("node.example.org"),
 					 .id = id_of(node),
 					 .key = key_of(node),
 					 .other = id_of(SERVER),
-					 .speaks = speaks,
 					 .grants = &grant,
 					 .n_grants = grant.len > 0 });
 }
@@ -63,16 +62,16 @@ static void add_users(struct directory **d, unsigned n)
 	}
 }
 
-static struct directory *cluster(unsigned format)
+static struct directory *cluster(void)
 {
 	struct directory *d = directory_empty();
 
 	change(&d, (struct directory_op){ .kind = DIRECTORY_DOMAIN_ADD, .name = VIEW("example.org") });
 	add_user(&d, ADA);
 	add_user(&d, BOB);
-	add_node(&d, SERVER, VIEW_NONE, format);
-	add_node(&d, ADAS_LAPTOP, ADA, FORMAT_MAX);
-	add_node(&d, BOBS_LAPTOP, BOB, FORMAT_MAX);
+	add_node(&d, SERVER, VIEW_NONE);
+	add_node(&d, ADAS_LAPTOP, ADA);
+	add_node(&d, BOBS_LAPTOP, BOB);
 	return d;
 }
 
@@ -109,7 +108,7 @@ static bool may_read(struct projections *p, unsigned node, struct oid object)
 
 static void a_laptop_reads_only_its_own_projection(void **state)
 {
-	struct directory *d = cluster(FORMAT_MAX);
+	struct directory *d = cluster();
 	struct projections *server = projections_of(SERVER, d), *laptop = projections_of(BOBS_LAPTOP, d);
 	const struct oid from_laptop = commit_for(laptop, ADAS_LAPTOP);
 	struct directory_user bob;
@@ -129,10 +128,10 @@ static void a_laptop_reads_only_its_own_projection(void **state)
 static void a_laptop_drops_a_change_that_all_servers_have_lost(void **state)
 {
 	const struct node_id laptop = id_of(ADAS_LAPTOP), server = id_of(SERVER);
-	struct directory *snapshot = cluster(FORMAT_MAX), *lost;
+	struct directory *snapshot = cluster(), *lost;
 
 	(void)state;
-	add_node(&snapshot, SECOND_SERVER, VIEW_NONE, FORMAT_MAX);
+	add_node(&snapshot, SECOND_SERVER, VIEW_NONE);
 	lost = directory_ref(snapshot);
 	add_users(&lost, 1);
 	assert_true(directory_replaces(lost, snapshot, &laptop, 1));
@@ -146,7 +145,7 @@ static void a_laptop_drops_a_change_that_all_servers_have_lost(void **state)
 static void a_laptop_keeps_its_user_whom_the_servers_have_lost(void **state)
 {
 	const struct node_id adas = id_of(ADAS_LAPTOP), bobs = id_of(BOBS_LAPTOP);
-	struct directory *snapshot = cluster(FORMAT_MAX), *lost;
+	struct directory *snapshot = cluster(), *lost;
 
 	(void)state;
 	change(&snapshot, (struct directory_op){ .kind = DIRECTORY_USER_REMOVE, .name = ADA });
@@ -158,22 +157,9 @@ static void a_laptop_keeps_its_user_whom_the_servers_have_lost(void **state)
 	directory_unref(&snapshot);
 }
 
-static void a_laptop_keeps_a_format_that_the_servers_have_lost(void **state)
-{
-	const struct node_id laptop = id_of(ADAS_LAPTOP);
-	struct directory *snapshot = cluster(FORMAT_MAX - 1), *lost = directory_ref(snapshot);
-
-	(void)state;
-	change(&lost, (struct directory_op){ .kind = DIRECTORY_NODE_SPEAKS, .id = id_of(SERVER) });
-	assert_int_equal(directory_format(lost), FORMAT_MAX);
-	assert_false(directory_replaces(snapshot, lost, &laptop, 1));
-	directory_unref(&lost);
-	directory_unref(&snapshot);
-}
-
 static void a_projection_does_not_depend_on_earlier_ones(void **state)
 {
-	struct directory *d = cluster(FORMAT_MAX);
+	struct directory *d = cluster();
 	struct projections *followed = projections_of(SERVER, d), *fresh;
 	struct oid a, b;
 
@@ -223,7 +209,7 @@ static size_t cost_of_a_change(struct directory **d)
 
 static void a_change_costs_the_same_with_more_users(void **state)
 {
-	struct directory *d = cluster(FORMAT_MAX);
+	struct directory *d = cluster();
 	size_t few, many;
 
 	(void)state;
@@ -236,29 +222,14 @@ static void a_change_costs_the_same_with_more_users(void **state)
 	directory_unref(&d);
 }
 
-static void nothing_is_projected_while_a_server_is_old(void **state)
-{
-	struct directory *d = cluster(3);
-	struct projections *p = projections_of(SERVER, d);
-	const struct node_id id = id_of(ADAS_LAPTOP);
-	struct oid commit;
-
-	(void)state;
-	assert_false(projections_commit(p, &id, &commit));
-	projections_destroy(&p);
-	directory_unref(&d);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_laptop_reads_only_its_own_projection),
 		cmocka_unit_test(a_laptop_drops_a_change_that_all_servers_have_lost),
 		cmocka_unit_test(a_laptop_keeps_its_user_whom_the_servers_have_lost),
-		cmocka_unit_test(a_laptop_keeps_a_format_that_the_servers_have_lost),
 		cmocka_unit_test(a_projection_does_not_depend_on_earlier_ones),
 		cmocka_unit_test(a_change_costs_the_same_with_more_users),
-		cmocka_unit_test(nothing_is_projected_while_a_server_is_old),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
