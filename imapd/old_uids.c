@@ -120,12 +120,6 @@ bool old_uids_is_replaced(const struct imap_session *s, const struct message *m)
 
 void old_uids_note_removed(struct imap_session *s, const struct ranges *removed)
 {
-	struct ranges *all = &s->removed;
-
-	if (removed->n == 0 || s->has_followed || !home_has_old_uids(s->host->home(s->host)))
-		return;
-	all->room = all->n + removed->n;
-	all->at = mem_grow(all->at, all->room, sizeof(all->at[0]));
-	memcpy(all->at + all->n, removed->at, removed->n * sizeof(all->at[0]));
-	all->n = uid_ranges_normalize(all->at, all->room);
+	if (!s->has_followed && home_has_old_uids(s->host->home(s->host)))
+		ranges_add_all(&s->removed, removed);
 }

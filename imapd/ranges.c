@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "mailbox/uid_ranges.h"
+
 #include "lib/base/banned.h"
 
 void ranges_finish(struct ranges *r)
@@ -31,6 +33,14 @@ void ranges_add_range(struct ranges *r, uint32_t first, uint32_t last)
 void ranges_add(struct ranges *r, uint32_t number)
 {
 	ranges_add_range(r, number, number);
+}
+
+void ranges_add_all(struct ranges *r, const struct ranges *more)
+{
+	for (unsigned i = 0; i < more->n; i++)
+		add_range(r, more->at[i]);
+	if (more->n > 0)
+		r->n = uid_ranges_normalize(r->at, r->n);
 }
 
 void ranges_minus(struct ranges *r, const struct uid_range *a, unsigned n_a, const struct uid_range *b, unsigned n_b)

@@ -1,6 +1,9 @@
 #include "imapd/old_uids.h"
 #include "imapd/resync.h"
 
+#include "mailbox/uid_ranges.h"
+#include "mailbox/vanished.h"
+
 #include "lib/base/banned.h"
 
 #define LOOK_RARELY 64u        /* messages, or runs of them, between two looks at the clock */
@@ -28,20 +31,14 @@ static uint32_t last_known_uid(const struct resync *r, const struct imap_session
 	return last < UID_LAST ? (uint32_t)last : UID_LAST;
 }
 
-/* Did the client write out what it knows, rather than that it knows all? */
+/* Did the client write out what it knows, rather than that it knows all, by "*" or the greatest number that it has? */
 static bool is_listed(const struct imap_set *set)
 {
 	for (unsigned i = 0; i < set->n; i++)
-		if (set->ranges[i].first == IMAP_STAR || set->ranges[i].last == IMAP_STAR)
+		if (set->ranges[i].first == IMAP_STAR || set->ranges[i].last == IMAP_STAR ||
+		    set->ranges[i].last >= INT32_MAX)
 			return false;
 	return true;
-}
-
-static bool has_names(const struct mailbox *m, uint64_t since)
-{
-	uint64_t begin = mailbox_info(m)->deleted_mail.since;
-
-	return begin > 0 && since >= begin;
 }
 
 static void cut_past(struct resync *r, uint32_t last)
@@ -58,10 +55,9 @@ void resync_begin(struct resync *r, struct imap_session *s, uint64_t since, cons
 	uint32_t last;
 
 	*r = (struct resync){ .since = since, .covered = resync_covers(s, since), .listed = is_listed(asked) };
-	r->named = r->covered && !r->listed && has_names(s->shown.state, since);
 	last = last_known_uid(r, s);
 	if (!resync_is_due(s->news.home, s->shown.state, since)) {
-		r->gathered = true;
+		r->stage = RESYNC_GATHERED;
 		return;
 	}
 	if (asked->saved) {
@@ -77,6 +73,8 @@ void resync_begin(struct resync *r, struct imap_session *s, uint64_t since, cons
 void resync_finish(struct resync *r)
 {
 	ranges_finish(&r->vanished);
+	ranges_finish(&r->nameless);
+	ranges_finish(&r->names);
 }
 
 /* Matching. -------------------------------------------------------------------------------------------------------- */
@@ -132,7 +130,66 @@ enum fail resync_match(struct resync *r, struct imap_session *s, const struct im
 
 /* What vanished. --------------------------------------------------------------------------------------------------- */
 
-/* The UIDs of asked[at] before `end` that have not been looked at are not there. */
+/* Does the range begin and end as one of a client that knows our UIDs alone: at one of them, or next to it?
+ * FAIL_NOTFOUND: it does not, and *end is the end that is not ours. */
+static enum fail has_our_ends(struct imap_session *s, struct uid_range range, uint32_t *end, struct failure *why)
+{
+	struct source *source = s->host->source(s->host);
+	struct mailbox *m = s->shown.state;
+	enum fail fail = range.first == 1 ? FAIL_NONE : vanished_find_trace(m, source, range.first, why);
+
+	*end = range.first;
+	if (fail == FAIL_NOTFOUND)
+		fail = vanished_find_trace(m, source, range.first - 1, why);
+	if (fail != FAIL_NONE || range.last + 1 == mailbox_info(m)->uidnext)
+		return fail;
+	*end = range.last;
+	fail = vanished_find_trace(m, source, range.last, why);
+	return fail == FAIL_NOTFOUND ? vanished_find_trace(m, source, range.last + 1, why) : fail;
+}
+
+/* Finds out whether the client lists a UID from elsewhere.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
+static enum fail look_for_foreign(struct resync *r, struct imap_session *s, struct failure *why)
+{
+	for (; r->covered && r->listed && r->at < r->n; r->at++) {
+		uint32_t end;
+		enum fail fail;
+
+		if (++r->rounds % LOOK_RARELY == 0 && session_is_late(s))
+			return FAIL_NONE;
+		fail = has_our_ends(s, r->asked[r->at], &end, why);
+		if (fail == FAIL_NOTFOUND)
+			r->foreign = end;
+		if (fail != FAIL_NONE)
+			return fail;
+	}
+	return fail_with(why, FAIL_NOTFOUND, "no UID from elsewhere");
+}
+
+/* Finds what is asked and cannot be answered by names.  FAIL_NOTFOUND: done. */
+static enum fail find_nameless(struct resync *r, struct imap_session *s, struct failure *why)
+{
+	struct source *source = s->host->source(s->host);
+	struct uid_range named = { 1, 0 };
+	uint32_t ours = UID_LAST;
+	enum fail fail = FAIL_NONE;
+
+	if (r->covered)
+		fail = vanished_range_with_tombstones(s->shown.state, source, r->since, &named, why);
+	if (fail == FAIL_NONE && r->foreign)
+		fail = vanished_uid_assigned_by(s->shown.state, source, r->since, &ours, why);
+	if (fail != FAIL_NONE)
+		return fail;
+	if (r->foreign && ours >= r->foreign)
+		ours = r->foreign - 1;
+	if (named.last > ours)
+		named.last = ours;
+	r->has_names = named.first <= named.last;
+	ranges_minus(&r->nameless, r->asked, r->n, &named, r->has_names);
+	return fail_with(why, FAIL_NOTFOUND, "no more ranges");
+}
+
+/* The UIDs of nameless.at[at] before `end` that have not been looked at are not there. */
 static void none_before(struct resync *r, uint64_t end)
 {
 	uint64_t first = r->next > r->above ? r->next : (uint64_t)r->above + 1;
@@ -145,18 +202,18 @@ static void none_before(struct resync *r, uint64_t end)
 
 static void begin_range(struct resync *r, struct imap_session *s)
 {
-	r->next = r->asked[r->at].first;
-	mailbox_seek_uid(s->shown.state, r->asked[r->at].first, &r->cursor);
+	r->next = r->nameless.at[r->at].first;
+	mailbox_seek_uid(s->shown.state, r->nameless.at[r->at].first, &r->cursor);
 	r->walking = true;
 }
 
-/* Looks through all that is asked, by the runs of UIDs that are there.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
+/* Looks through what has no names, by the runs of UIDs that are there.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
 static enum fail look_through(struct resync *r, struct imap_session *s, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
 
-	while (r->at < r->n) {
-		uint32_t end = r->asked[r->at].last, first, last;
+	while (r->at < r->nameless.n) {
+		uint32_t end = r->nameless.at[r->at].last, first, last;
 		enum fail fail;
 
 		if (++r->rounds % LOOK_RARELY == 0 && session_is_late(s))
@@ -179,21 +236,14 @@ static enum fail look_through(struct resync *r, struct imap_session *s, struct f
 	return fail_with(why, FAIL_NOTFOUND, "no more changes");
 }
 
-static bool is_asked(const struct resync *r, uint32_t uid)
-{
-	for (unsigned i = 0; i < r->n; i++)
-		if (r->asked[i].first <= uid && uid <= r->asked[i].last)
-			return true;
-	return false;
-}
-
-/* Looks through the names instead.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
+/* Looks through the names.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
 static enum fail look_through_names(struct resync *r, struct imap_session *s, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
 	struct mailbox *deleted;
 	struct message name, same;
-	enum fail fail = mailbox_deleted(s->shown.state, source, &deleted, why);
+	enum fail fail = r->has_names ? mailbox_deleted(s->shown.state, source, &deleted, why)
+				      : fail_with(why, FAIL_NOTFOUND, "no names");
 
 	if (fail == FAIL_NONE && !r->walking)
 		mailbox_seek_uid(deleted, r->above + 1, &r->cursor);
@@ -202,11 +252,11 @@ static enum fail look_through_names(struct resync *r, struct imap_session *s, st
 		if (++r->rounds % LOOK_RARELY == 0 && session_is_late(s))
 			return FAIL_NONE;
 		fail = mailbox_next(&r->cursor, source, &name, NULL, why);
-		if (fail != FAIL_NONE || name.modseq <= r->since || !is_asked(r, name.uid))
+		if (fail != FAIL_NONE || name.modseq <= r->since || !uid_ranges_have(r->asked, r->n, name.uid))
 			continue;
 		fail = mailbox_message(s->shown.state, source, name.uid, &same, why);
 		if (fail == FAIL_NOTFOUND) {
-			ranges_add(&r->vanished, name.uid);
+			ranges_add(&r->names, name.uid);
 			fail = FAIL_NONE;
 		} else if (fail != FAIL_NONE) {
 			mailbox_seek_uid(deleted, name.uid, &r->cursor);
@@ -230,35 +280,6 @@ static void leave_out_ghosts(struct resync *r, const struct shown *v)
 	r->vanished = left;
 }
 
-/* The least UID that was surely given by its lane: of the first message that came in since lanes give UIDs. */
-static enum fail first_of_lanes(struct imap_session *s, uint32_t *out, struct failure *why)
-{
-	struct source *source = s->host->source(s->host);
-	struct mailbox *m = s->shown.state;
-	uint64_t since = home_shared_since(s->news.home);
-	uint32_t low = 1, high = mailbox_info(m)->messages + 1;
-
-	*out = mailbox_info(m)->uidnext;
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-		struct mailbox_cursor cursor;
-		struct message msg;
-		enum fail fail = mailbox_seek_seq(m, source, middle, &cursor, why);
-
-		if (fail == FAIL_NONE)
-			fail = mailbox_next(&cursor, source, &msg, NULL, why);
-		if (fail != FAIL_NONE)
-			return fail;
-		if (msg.origin.clock > since) {
-			high = middle;
-			*out = msg.uid;
-		} else {
-			low = middle + 1;
-		}
-	}
-	return FAIL_NONE;
-}
-
 /* Of a gap where lanes give UIDs, what a lane can have given in it. */
 static void add_given(struct ranges *out, const struct mailbox *m, struct uid_range gap)
 {
@@ -273,13 +294,17 @@ static void add_given(struct ranges *out, const struct mailbox *m, struct uid_ra
 	}
 }
 
-/* A client that lists no UIDs would be told of all that no lane ever gave: 15 of 16 UIDs. */
+/* A client that knows our UIDs alone would be told of all that no lane ever gave: 15 of 16.  FAIL_NOTFOUND: done. */
 static enum fail leave_out_never_given(struct resync *r, struct imap_session *s, struct failure *why)
 {
+	const uint64_t shared = modseq_of_join(home_shared_since(s->news.home), MODSEQ_TAG_MAX);
 	struct ranges left = { 0 };
 	uint32_t lanes_from;
-	enum fail fail = first_of_lanes(s, &lanes_from, why);
+	enum fail fail;
 
+	if (!r->covered || r->foreign || r->vanished.n == 0 || !home_is_shared(s->news.home))
+		return fail_with(why, FAIL_NOTFOUND, "no lanes");
+	fail = vanished_uid_assigned_after(s->shown.state, s->host->source(s->host), shared, &lanes_from, why);
 	if (fail != FAIL_NONE)
 		return fail;
 	for (unsigned i = 0; i < r->vanished.n; i++) {
@@ -292,24 +317,27 @@ static enum fail leave_out_never_given(struct resync *r, struct imap_session *s,
 	}
 	ranges_finish(&r->vanished);
 	r->vanished = left;
-	return FAIL_NONE;
+	return fail_with(why, FAIL_NOTFOUND, "no more gaps");
 }
 
+/* Each stage ends with FAIL_NOTFOUND, and goes on at the next call after FAIL_NONE or FAIL_AGAIN. */
 static enum run gather(struct resync *r, struct imap_session *s)
 {
-	struct failure why;
-	enum fail fail = r->named ? look_through_names(r, s, &why) : look_through(r, s, &why);
+	static enum fail (*const stages[RESYNC_GATHERED])(struct resync *, struct imap_session *, struct failure *) = {
+		[RESYNC_FOREIGN] = look_for_foreign, [RESYNC_NAMELESS] = find_nameless, [RESYNC_GAPS] = look_through,
+		[RESYNC_LANES] = leave_out_never_given, [RESYNC_NAMES] = look_through_names,
+	};
 
-	if (fail == FAIL_NONE)
-		return RUN_MORE;
-	if (fail == FAIL_NOTFOUND && r->covered && !r->listed && !r->named && home_is_shared(s->news.home) &&
-	    (fail = leave_out_never_given(r, s, &why)) == FAIL_NONE)
-		fail = FAIL_NOTFOUND;
-	if (fail != FAIL_NOTFOUND)
-		return session_fail(s, fail, &why);
+	for (; r->stage < RESYNC_GATHERED; r->stage++, r->at = 0) {
+		struct failure why;
+		enum fail fail = stages[r->stage](r, s, &why);
+
+		if (fail != FAIL_NOTFOUND)
+			return fail == FAIL_NONE ? RUN_MORE : session_fail(s, fail, &why);
+	}
+	ranges_add_all(&r->vanished, &r->names);
 	if (s->shown.n_ghosts > 0)
 		leave_out_ghosts(r, &s->shown);
-	r->gathered = true;
 	return RUN_DONE;
 }
 
@@ -332,7 +360,7 @@ enum run resync_tell_vanished(struct resync *r, struct imap_session *s, struct b
 {
 	enum run run;
 
-	if (!r->gathered && ((run = gather(r, s)) != RUN_DONE || s->answer.len > 0))
+	if (r->stage < RESYNC_GATHERED && ((run = gather(r, s)) != RUN_DONE || s->answer.len > 0))
 		return run;
 	if (r->told == 0)
 		old_uids_note_removed(s, &r->vanished);

@@ -5,28 +5,33 @@
  * the client was at a node of which this one has not heard all, then no MODSEQ orders what the client saw and what is
  * here: every message counts as changed.  That is more than is needed, which the RFC allows, and misses nothing (P5).
  *
- * What vanished since a state has left its name, as long as deleted mail is kept (mailbox.h, deleted_mail).  Of older
- * states there are no names: then what vanished is what the client asks of and the mailbox does not have. */
+ * What vanished since a state has left its name, as long as deleted mail is kept (mailbox.h, deleted_mail).  Only where
+ * names may be lacking (mailbox/vanished.h), or the client may know UIDs from elsewhere, is it told of all that it asks
+ * of and the mailbox does not have: those gaps can span millions of UIDs, and clients go through them one by one. */
 #ifndef IMAPD_RESYNC_H
 #define IMAPD_RESYNC_H
 
 #include "imapd/session.h"
 
+enum resync_stage { RESYNC_FOREIGN, RESYNC_NAMELESS, RESYNC_GAPS, RESYNC_LANES, RESYNC_NAMES, RESYNC_GATHERED };
+
 struct resync {
 	uint64_t since;
 	bool covered;            /* `since` orders the changes of what is shown */
 	bool listed;             /* the client wrote out the UIDs that it knows */
-	bool named;              /* all that vanished since has left its name */
 	struct uid_range *asked; /* UIDs of which the client asks */
 	unsigned n;
 	uint32_t above; /* up to this UID nothing has vanished */
+	enum resync_stage stage;
+	uint32_t foreign;       /* the least UID that it lists and of which there is no trace here; 0: none */
+	struct ranges nameless; /* of `asked`: where a UID may have vanished without leaving its name */
+	bool has_names;         /* that is not so of all UIDs */
 	unsigned rounds;
-	struct mailbox_cursor cursor; /* looks through the names, or asked[at] … */
+	struct mailbox_cursor cursor; /* looks through the names, or nameless.at[at] … */
 	bool walking;
 	unsigned at;
 	uint64_t next; /* … and has not come to this UID */
-	struct ranges vanished;
-	bool gathered;    /* all of it is there */
+	struct ranges vanished, names;
 	unsigned told;    /* ranges of it that are out */
 	struct walk walk; /* of what may have changed */
 	struct uid_range everything;

@@ -13,7 +13,8 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'd
   'users/other_servers.h', 'users/passed_on.h', 'users/readers.h', 'users/references.h', 'users/shared_mailbox.h',
   'users/room_policy.h', 'users/senders.h', 'users/suspension.h', 'users/user_names.h', 'users/web_login.h', 'voucher.h',
   'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/groups.h', 'users/sent_policy.h',
-  'webhook_address.h', 'change_source.h', 'collection.h', 'newest.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h']
+  'webhook_address.h', 'change_source.h', 'collection.h', 'newest.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h',
+  'vanished.h']
 
 mailbox = static_library('mailbox',
   'account_ref.c',
@@ -87,6 +88,7 @@ mailbox = static_library('mailbox',
   'table_records.c',
   'tree.c',
   'uid_ranges.c',
+  'vanished.c',
   'unreadable.c',
   'url_keys.c',
   'voucher.c',

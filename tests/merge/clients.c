@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "mailbox/state.h"
+#include "mailbox/vanished.h"
 
 #include "lib/base/banned.h"
 
@@ -187,18 +188,22 @@ static void check_deleted(struct world *w, struct mailbox *m)
 		      (unsigned long long)mail->octets, (unsigned long long)octets);
 }
 
-/* Checks that names alone tell a client that has seen `was` which UIDs have vanished. */
+/* Checks that names alone tell a client that has seen `was` which UIDs have vanished, wherever they are said to. */
 static void check_vanished(struct world *w, struct mailbox *m, const struct shown *was, const struct shown *is)
 {
 	const struct mailbox_deleted *mail = &mailbox_info(m)->deleted_mail;
 	struct mailbox *deleted = deleted_of(w, m);
+	struct uid_range named = { 1, 0 };
 
-	if (mail->since == 0 || was->modseq < mail->since || !deleted)
+	if (!deleted)
 		return;
+	if (vanished_range_with_tombstones(m, &w->memory.source, was->modseq, &named, NULL) != FAIL_NONE ||
+	    (mail->since > 0 && was->modseq >= mail->since && (named.first != 1 || named.last != UID_LAST)))
+		BREAK(w, "the names of %.*s are not used", VIEW_FMT(mailbox_info(m)->name));
 	for (size_t i = 0; i < was->n; i++) {
 		struct message msg;
 
-		if (!find_shown(is, was->at[i].uid) &&
+		if (named.first <= was->at[i].uid && was->at[i].uid <= named.last && !find_shown(is, was->at[i].uid) &&
 		    (mailbox_message(deleted, &w->memory.source, was->at[i].uid, &msg, NULL) != FAIL_NONE ||
 		     msg.modseq <= was->modseq))
 			BREAK(w, "UID %u vanished from %.*s without a name", was->at[i].uid,

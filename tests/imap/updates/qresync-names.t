@@ -23,10 +23,14 @@ S: a5 OK Done
 C: a6 UID FETCH 3:* (FLAGS) (CHANGEDSINCE 20 VANISHED)
 S: * VANISHED (EARLIER) 9
 S: a6 OK Done
-# it may know of UIDs that it lists from another node
+# ranges that end at our UIDs, as "1:UIDNEXT-1" does, are those of a client that knows no others
 C: a7 UID FETCH 1:12 (FLAGS) (CHANGEDSINCE 20 VANISHED)
-S: * VANISHED (EARLIER) 1:2,4:11
+S: * VANISHED (EARLIER) 2,9
 S: a7 OK Done
+# it may know from another node a UID that it lists and of which there is no trace here, UIDNEXT too
+C: b2 UID FETCH 1:13 (FLAGS) (CHANGEDSINCE 20 VANISHED)
+S: * VANISHED (EARLIER) 2,9,13
+S: b2 OK Done
 # of what changed before there were names, nobody can tell what has vanished since
 C: a8 UID FETCH 1:* (FLAGS) (CHANGEDSINCE 5 VANISHED)
 S: * VANISHED (EARLIER) 1:2,4:11
