@@ -213,7 +213,7 @@ static enum fail read_secret(const char *path, int fd, struct buf *out, struct f
 			return fail_errno(why, errno, "%s", path);
 		out->len += (size_t)n;
 	} while (n > 0);
-	return text_decode(out, why);
+	return text_decode(out, TEXT_KEEP_BYTES, why);
 }
 
 enum fail backup_read_secret(const char *path, struct buf *out, struct failure *why)

@@ -207,7 +207,7 @@ static enum fail read_file(const char *path, struct buf *out, struct failure *wh
 		return fail_errno(why, errno, "cannot read %s", path);
 	if (out->len == FILE_LEN_MAX)
 		return fail_with(why, FAIL_REFUSED, "%s is not a configuration file", path);
-	if (text_decode(out, why) == FAIL_NONE)
+	if (text_decode(out, TEXT_KEEP_BYTES, why) == FAIL_NONE)
 		return FAIL_NONE;
 	fail_prefix(why, "%s is not a configuration file", path);
 	return FAIL_REFUSED;

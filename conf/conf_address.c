@@ -5,7 +5,6 @@
 #include <netinet/in.h>
 
 #include "lib/base/buf.h"
-#include "lib/base/text.h"
 
 #include "lib/base/banned.h"
 

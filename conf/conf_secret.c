@@ -19,12 +19,12 @@ static enum fail read_first_line(const char *path, struct buf *out, struct failu
 	struct view rest;
 	ssize_t n;
 
-	buf_init(&text, (size_t)3 * SECRET_MAX); /* decoded UTF-16 can be this long */
+	buf_init(&text, SECRET_MAX);
 	n = !file ? -1 : read(fileno(file), buf_reserve(&text, SECRET_MAX), SECRET_MAX);
 	if (n < 0)
 		f = fail_errno(why, errno, "cannot read %s", path);
 	text.len = n > 0 ? (size_t)n : 0;
-	if (f == FAIL_NONE && (f = text_decode(&text, why)) != FAIL_NONE)
+	if (f == FAIL_NONE && (f = text_decode(&text, TEXT_KEEP_BYTES, why)) != FAIL_NONE)
 		fail_prefix(why, "%s", path);
 	rest = buf_view(&text);
 	if (f == FAIL_NONE)

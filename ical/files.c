@@ -8,12 +8,11 @@
 #include "ical/fields.h"
 #include "ical/vcard21.h"
 #include "lib/base/array.h"
-#include "mime/text.h"
+#include "lib/base/text.h"
 #include "objstore/oid.h"
 
 #include "lib/base/banned.h"
 
-#define BOM      VIEW("\xef\xbb\xbf")
 #define HEAD_MAX 4096u /* bytes in which a calendar describes itself */
 
 /* The text of a component directly within a VCALENDAR. */
@@ -38,13 +37,6 @@ struct file_reading {
 
 /* Encodings. ------------------------------------------------------------------------------------------------------- */
 
-static struct view guess_charset(struct view text)
-{
-	if (text.len >= 2 && (text.at[0] == 0 || view_starts(text, VIEW("\xfe\xff"))))
-		return VIEW("utf-16be");
-	return text.len >= 2 && (text.at[1] == 0 || view_starts(text, VIEW("\xff\xfe"))) ? VIEW("utf-16le") : VIEW_NONE;
-}
-
 /* A transfer in text mode turns CRLF into CR CR LF, which other programs cannot read. */
 static void remove_doubled_returns(struct buf *text)
 {
@@ -60,15 +52,7 @@ static void remove_doubled_returns(struct buf *text)
 /* Other charsets are converted for each event or card, since files are often concatenated. */
 void ical_file_decode(struct buf *text)
 {
-	const struct view charset = guess_charset(buf_view(text));
-	struct buf utf8;
-
-	if (charset.len > 0) {
-		buf_init(&utf8, SIZE_MAX);
-		text_to_utf8(charset, buf_view(text), &utf8);
-		buf_finish(text);
-		*text = utf8;
-	}
+	(void)text_convert(text, TEXT_KEEP_BYTES); /* a damaged character costs no event */
 	remove_doubled_returns(text);
 }
 
@@ -85,7 +69,7 @@ static struct view as_utf8(struct view text, struct arena *arena)
 	if (is)
 		return text;
 	buf_init(&utf8, SIZE_MAX);
-	text_to_utf8(VIEW("windows-1252"), text, &utf8);
+	text_put_8_bit(text, TEXT_AS_A_WHOLE, &utf8);
 	text = arena_copy(arena, buf_view(&utf8));
 	buf_finish(&utf8);
 	return text;
@@ -140,7 +124,7 @@ static struct view find_value(struct view block, const char *name, struct arena 
 
 struct view ical_file_property(struct view text, const char *name, struct arena *arena)
 {
-	const struct view head = view_sub(view_from(text, view_starts(text, BOM) ? BOM.len : 0), 0, HEAD_MAX);
+	const struct view head = view_sub(text_without_bom(text), 0, HEAD_MAX);
 
 	return ical_text(find_value(as_utf8(head, arena), name, arena), arena);
 }
@@ -395,9 +379,8 @@ static bool read_blocks(struct file_reading *r, struct view text)
 	bool is_known = false, is_in_calendar = false;
 
 	while (text.len > 0 && !r->is_stopped) {
-		struct view line = ical_cut_folded(&text);
+		struct view line = text_without_bom(ical_cut_folded(&text));
 
-		line = view_from(line, view_starts(line, BOM) ? BOM.len : 0);
 		if (is_mark(line, "BEGIN", "VCALENDAR", &r->arena)) {
 			is_known = is_in_calendar = true;
 		} else if (is_mark(line, "END", "VCALENDAR", &r->arena)) {

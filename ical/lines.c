@@ -1,11 +1,10 @@
 /* ical/lines.c - reads content lines (lines.h). */
 #include "ical/lines.h"
 
+#include "lib/base/text.h"
 #include "lib/base/units.h"
 
 #include "lib/base/banned.h"
-
-#define BOM VIEW("\xef\xbb\xbf")
 
 /* Names and parameters. -------------------------------------------------------------------------------------------- */
 
@@ -243,7 +242,7 @@ static size_t count_lines(struct view text)
 
 enum fail ical_parse(struct view text, struct arena *arena, struct ical_component **out, struct failure *why)
 {
-	struct view rest = view_from(text, view_starts(text, BOM) ? BOM.len : 0);
+	struct view rest = text_without_bom(text);
 	struct line_reader r = { .arena = arena };
 
 	if (text.len > ICAL_LEN_MAX)

@@ -262,7 +262,7 @@ static enum fail read_certificate(struct buf *out, struct failure *why)
 	if (out->len > CERTIFICATE_PEM_MAX)
 		return fail_with(why, FAIL_REFUSED, "a certificate with its key and chain may have at most %u KiB",
 				 CERTIFICATE_PEM_MAX >> 10);
-	return text_decode(out, why);
+	return text_decode(out, TEXT_KEEP_BYTES, why);
 }
 
 /* Asks the command's question, and then runs the command, with --yes if it takes that option. */

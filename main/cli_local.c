@@ -203,7 +203,7 @@ enum fail cli_read_key(struct buf *out, struct failure *why)
 	out->len += len;
 	if (len == 0 || len == KEY_TEXT_MAX)
 		return fail_with(why, FAIL_REFUSED, "no key on standard input");
-	return text_decode(out, why);
+	return text_decode(out, TEXT_KEEP_BYTES, why);
 }
 
 static enum fail get_key(const struct cli *cli, struct age_key *out, struct failure *why)

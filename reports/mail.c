@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <time.h>
 
+#include "lib/base/text.h"
 #include "mime/mime.h"
 #include "reports/dmarc_xml.h"
 #include "reports/pack.h"
@@ -59,8 +60,7 @@ bool report_mail_is_announced(struct view message)
 /* Some reporters put a byte-order mark or an empty line before the XML declaration. */
 static struct view skip_preamble(struct view text)
 {
-	if (view_starts(text, VIEW("\xef\xbb\xbf")))
-		text = view_from(text, 3);
+	text = text_without_bom(text);
 	while (text.len > 0 && (text.at[0] == ' ' || text.at[0] == '\t' || text.at[0] == '\r' || text.at[0] == '\n'))
 		text = view_from(text, 1);
 	return text;

@@ -1,12 +1,12 @@
 #include "sendmail/input.h"
 
+#include "lib/base/text.h"
 #include "lib/base/units.h"
 #include "mime/address.h"
 #include "mime/field.h"
 
 #include "lib/base/banned.h"
 
-#define BOM    VIEW("\xef\xbb\xbf")
 #define RESENT VIEW("Resent-")
 
 bool input_read_line(FILE *in, struct buf *line)
@@ -37,8 +37,8 @@ static bool put_header_line(struct view line, struct buf *out)
 {
 	bool is_header;
 
-	if (out->len == 0 && view_starts(line, BOM))
-		line = view_from(line, BOM.len);
+	if (out->len == 0)
+		line = text_without_bom(line);
 	is_header =
 		begins_field(line) || (out->len > 0 && (view_starts(line, VIEW(" ")) || view_starts(line, VIEW("\t"))));
 	if (!is_header && !is_line_end(line))

@@ -1,5 +1,6 @@
 #include "smtpd/complete.h"
 
+#include "lib/base/text.h"
 #include "mime/convert.h"
 #include "mime/field.h"
 #include "smtpd/trace.h"
@@ -42,10 +43,10 @@ void smtp_complete_hide(struct buf *message)
 
 void smtp_complete_drop_bom(struct buf *message)
 {
-	static const struct view bom = VIEW("\xef\xbb\xbf");
+	const struct view rest = text_without_bom(buf_view(message));
 
-	if (view_starts(buf_view(message), bom) && !begins_with_text(view_from(buf_view(message), bom.len)))
-		buf_consume(message, bom.len);
+	if (rest.len < message->len && !begins_with_text(rest))
+		buf_consume(message, message->len - rest.len);
 }
 
 enum fail smtp_complete_convert(struct view message, struct buf *out, struct failure *why)

@@ -2,16 +2,17 @@
 
 #include "filter/sieve/compose.h"
 #include "lib/base/banned.h"
+#include "lib/base/text.h"
 
 /* The grammar has no CR outside of a line end (RFC 5228 8.1), so the copy has LF for each line end and no CR at all.
  * CR CR LF is what Windows makes of CRLF in text mode. */
 void lex_init(struct lexer *l, struct view script, struct arena *arena)
 {
-	static const struct view bom = VIEW("\xef\xbb\xbf");
 	uint8_t *copy = arena_room(arena, script.len + 1);
 	size_t len = 0;
 
-	for (size_t i = view_starts(script, bom) ? bom.len : 0; i < script.len; i++) {
+	script = text_without_bom(script);
+	for (size_t i = 0; i < script.len; i++) {
 		const struct view rest = view_from(script, i);
 
 		if (!view_starts(rest, VIEW("\r\n")) && !view_starts(rest, VIEW("\r\r\n")))

@@ -510,37 +510,6 @@ static bool read_script(struct parser *p, struct view text)
 	return p->token.kind == TOKEN_END || parse_refuse(p, p->token.line, "unmatched }");
 }
 
-/* A script is no mail, and is parsed on event loops, so no helper converts it. */
-static void put_windows_byte(uint8_t byte, struct buf *out)
-{
-	struct buf c;
-
-	buf_init(&c, SIZE_MAX);
-	buf_putc(&c, byte);
-	if (text_from_windows(&c, NULL) == FAIL_NONE)
-		buf_put(out, buf_view(&c));
-	else /* unassigned: a control character, as in browsers */
-		buf_put(out, view_of((uint8_t[]){ 0xc2, byte }, 2));
-	buf_finish(&c);
-}
-
-void sieve_to_utf8(struct view text, struct buf *out)
-{
-	if (view_is_utf8(text)) {
-		buf_put(out, text);
-		return;
-	}
-	while (text.len > 0) {
-		const size_t len = view_char(text);
-
-		if (len > 0)
-			buf_put(out, view_sub(text, 0, len));
-		else
-			put_windows_byte(text.at[0], out);
-		text = view_from(text, len > 0 ? len : 1);
-	}
-}
-
 enum fail script_read(struct view text, struct sieve_script *out, struct failure *why)
 {
 	struct failure error;
@@ -548,7 +517,7 @@ enum fail script_read(struct view text, struct sieve_script *out, struct failure
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	sieve_to_utf8(view_sub(text, 0, SIEVE_SCRIPT_MAX), &utf8);
+	text_put_8_bit(view_sub(text, 0, SIEVE_SCRIPT_MAX), TEXT_BY_CHARACTER, &utf8);
 	lex_init(&p.lexer, buf_view(&utf8), out->arena);
 	buf_finish(&utf8);
 	return read_script(&p, text) ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "%s", error.text);

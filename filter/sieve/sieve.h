@@ -21,12 +21,9 @@ extern const char *const sieve_notify_methods;
 
 struct sieve_script;
 
-/* Appends a script as UTF-8.  Each invalid byte is read as Windows-1252, since old scripts may mix both. */
-void sieve_to_utf8(struct view text, struct buf *out);
-
-/* Parses a script as sieve_to_utf8 reads it, with any line endings.  `text` may be freed afterwards.  FAIL_REFUSED: the
- * script is invalid, and `why` says "line 3: …" for its author.  Included scripts are not checked, since they may be
- * uploaded later (RFC 6609 3.2). */
+/* Parses a script with any line endings.  Each byte that is invalid UTF-8 is read as Windows-1252, since old scripts
+ * may mix both.  `text` may be freed afterwards.  FAIL_REFUSED: the script is invalid, and `why` says "line 3: …" for
+ * its author.  Included scripts are not checked, since they may be uploaded later (RFC 6609 3.2). */
 enum fail sieve_parse(struct view text, struct sieve_script **out, struct failure *why);
 void sieve_script_destroy(struct sieve_script **s);
 

@@ -39,35 +39,6 @@ static enum fail read_bytes(int fd, struct buf *out, struct failure *why)
 	return n < 0 ? fail_errno(why, errno, "cannot read it") : FAIL_NONE;
 }
 
-/* A file that has grown over the years may have some lines in Latin-1 and others in UTF-8. */
-static void convert_latin1_lines(struct buf *text)
-{
-	struct view rest = buf_view(text);
-	struct buf out;
-	char utf8[6];
-
-	buf_init(&out, SIZE_MAX);
-	while (rest.len > 0) {
-		const struct view line = view_cut(&rest, '\n');
-
-		if (view_is_utf8(line))
-			buf_put(&out, line);
-		else
-			for (size_t i = 0; i < line.len; i++)
-				buf_put(&out, view_of(utf8, (size_t)g_unichar_to_utf8(line.at[i], utf8)));
-		buf_putc(&out, '\n');
-	}
-	buf_finish(text);
-	*text = out;
-}
-
-static enum fail decode(struct buf *text, struct failure *why)
-{
-	if (!view_is_utf8(buf_view(text)) && view_find(buf_view(text), 0, '\0') == text->len)
-		convert_latin1_lines(text);
-	return text_decode(text, why);
-}
-
 char *host_read(struct host_plan *p, const char *fence, const char *path)
 {
 	const int fd = open_within(p, fence, path);
@@ -78,7 +49,7 @@ char *host_read(struct host_plan *p, const char *fence, const char *path)
 	if (fd < 0)
 		return NULL;
 	buf_init(&b, SIZE_MAX);
-	if (read_bytes(fd, &b, &why) == FAIL_NONE && decode(&b, &why) == FAIL_NONE)
+	if (read_bytes(fd, &b, &why) == FAIL_NONE && text_decode(&b, TEXT_BY_LINE, &why) == FAIL_NONE)
 		text = arena_str(&p->arena, buf_view(&b));
 	else
 		host_error(p, path, "%s", why.text);

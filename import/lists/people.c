@@ -373,7 +373,7 @@ enum fail people_read(struct view text, struct arena *arena, struct people *out,
 	*out = (struct people){ arena_alloc(arena, PEOPLE_MAX * sizeof(out->at[0])) };
 	buf_init(&r.list.text, SIZE_MAX);
 	buf_put(&r.list.text, text);
-	f = text_decode(&r.list.text, why);
+	f = text_decode(&r.list.text, TEXT_KEEP_BYTES, why);
 	if (f == FAIL_NONE && !read_recipients(&r))
 		f = read_rows(&r, why);
 	import_user_list_finish(&r.list);

@@ -256,9 +256,7 @@ enum fail csv_read_file(const char *path, struct buf *out, struct failure *why)
 
 	if (f != FAIL_NONE)
 		return f;
-	f = text_decode(out, why);
-	if (f == FAIL_NONE && !view_is_utf8(buf_view(out)))
-		f = text_from_windows(out, why);
+	f = text_decode(out, TEXT_AS_A_WHOLE, why);
 	if (f != FAIL_NONE)
 		fail_prefix(why, "%s", path);
 	return f;

@@ -6,6 +6,7 @@
 #include "imapd/utf7.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
+#include "lib/base/text.h"
 #include "lib/base/user_input.h"
 #include "mailbox/special_names.h"
 
@@ -90,25 +91,11 @@ void folders_finish(struct folders *f)
 
 /* Names. ----------------------------------------------------------------------------------------------------------- */
 
-static void put_latin1(struct buf *out, struct view name)
-{
-	for (size_t i = 0; i < name.len; i++) {
-		uint8_t c = name.at[i];
-
-		if (c >= 0x80)
-			buf_putc(out, (uint8_t)(0xc0 | c >> 6));
-		buf_putc(out, c >= 0x80 ? (uint8_t)(0x80 | (c & 0x3f)) : c);
-	}
-}
-
 static void put_name(struct buf *out, struct view name)
 {
 	if (view_find(name, 0, '&') < name.len && utf7_to_utf8(name, out))
 		return;
-	if (view_is_utf8(name))
-		buf_put(out, name);
-	else
-		put_latin1(out, name);
+	text_put_8_bit(name, TEXT_AS_A_WHOLE, out);
 }
 
 /* Appends a level.  Dovecot's listescape plugin encodes characters that a directory name cannot have as a backslash and

@@ -56,7 +56,7 @@ void folders_init(struct folders *f);
 void folders_finish(struct folders *f);
 
 /* Adds a mailbox; the levels of `name` are joined by '/'.  Each level is decoded as modified UTF-7 (RFC 3501 5.1.3),
- * UTF-8 or Latin-1, whichever fits first. */
+ * UTF-8 or Windows-1252, whichever fits first. */
 void folders_add(struct folders *f, struct view name, const char *path);
 /* Like folders_add, with all members given. */
 void folders_add_folder(struct folders *f, struct folder folder);

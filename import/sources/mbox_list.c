@@ -359,14 +359,16 @@ static enum fail spool_recoded(const struct mbox_list *l, struct recoder *r, str
 	uint8_t piece[PIECE_LEN];
 	enum fail f = FAIL_NONE;
 	struct buf text;
-	ssize_t n = 1;
+	size_t used = 1;
 
 	buf_init(&text, SIZE_MAX);
-	for (uint64_t at = l->begin; f == FAIL_NONE && n > 0; at += (uint64_t)n) {
-		n = mail_file_read(&l->file, piece, l->end - at < PIECE_LEN ? l->end - at : PIECE_LEN, at);
+	for (uint64_t at = l->begin; f == FAIL_NONE && used > 0; at += used) {
+		const ssize_t n =
+			mail_file_read(&l->file, piece, l->end - at < PIECE_LEN ? l->end - at : PIECE_LEN, at);
+
 		f = n < 0 ? fail_errno(why, errno, "cannot read %s", l->path) : spool_put(spool, buf_view(&text), why);
 		buf_clear(&text);
-		recoder_feed(r, view_of(piece, n > 0 ? (size_t)n : 0), &text);
+		used = recoder_feed(r, view_of(piece, n > 0 ? (size_t)n : 0), &text);
 	}
 	recoder_finish(r, &text);
 	if (f == FAIL_NONE)

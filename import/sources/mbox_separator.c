@@ -3,8 +3,8 @@
 #include <xxhash.h>
 
 #include "import/sources/mail_date.h"
-#include "import/sources/recode.h"
 #include "lib/base/calendar.h"
+#include "lib/base/text.h"
 #include "mime/field.h"
 
 #include "lib/base/banned.h"
@@ -53,7 +53,7 @@ static enum header rate_header(struct view text)
 
 	if (view_starts(text, VIEW(">From ")))
 		view_cut(&text, '\n');
-	text = without_bom(text);
+	text = text_without_bom(text);
 	while (rating < HEADER_SURE && field_next(text, &at, &field)) {
 		if (field.name.len == 0)
 			return rating == HEADER_UNKNOWN ? HEADER_NONE : rating;
@@ -180,7 +180,7 @@ static bool is_separator(const struct mbox_splitter *s, struct view words, struc
 /* True if the line begins with "From "; *words is the rest.  Concatenated files may each have a byte order mark. */
 static bool is_candidate(struct view line, struct view *words)
 {
-	line = without_bom(line);
+	line = text_without_bom(line);
 	if (!view_starts(line, FROM) || line.len > SEPARATOR_MAX)
 		return false;
 	*words = view_trim(view_from(line, FROM.len));

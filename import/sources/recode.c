@@ -1,65 +1,33 @@
 #include "import/sources/recode.h"
 
-#include <glib.h>
-
 #include "lib/base/banned.h"
 
 #define HEAD_MAX (256u << 10) /* bytes of UTF-16 that are decoded to find the line end; ours */
-
-struct view without_bom(struct view text)
-{
-	static const struct view bom = VIEW("\xef\xbb\xbf");
-
-	return view_starts(text, bom) ? view_from(text, bom.len) : text;
-}
 
 struct view without_preamble(struct view text)
 {
 	size_t line = 0, at = 0;
 
-	text = without_bom(text);
+	text = text_without_bom(text);
 	for (; at < text.len && view_find(VIEW(" \t\r\n"), 0, text.at[at]) < 4; at++)
 		if (text.at[at] == '\n' || text.at[at] == '\r')
 			line = at + 1;
-	return without_bom(view_from(text, at == text.len ? at : line));
+	return text_without_bom(view_from(text, at == text.len ? at : line));
 }
 
-/* Without a byte order mark, every other byte of ASCII in UTF-16 is 0. */
-static enum utf16_order order_of(struct view head)
+/* Returns how many bytes it has used.  A NUL becomes "?". */
+static size_t read_utf16(struct recoder *r, struct view piece, struct buf *utf8)
 {
-	const uint8_t *b = head.at;
+	struct view rest = piece;
 
-	if (view_starts(head, VIEW("\xff\xfe")) || (head.len >= 4 && b[0] && !b[1] && b[2] && !b[3]))
-		return UTF16_LITTLE;
-	if (view_starts(head, VIEW("\xfe\xff")) || (head.len >= 4 && !b[0] && b[1] && !b[2] && b[3]))
-		return UTF16_BIG;
-	return NOT_UTF16;
-}
-
-/* A NUL or a lone surrogate becomes "?". */
-static void put_unit(struct recoder *r, uint16_t unit, struct buf *out)
-{
-	const bool is_high = (unit & 0xfc00) == 0xd800, is_low = (unit & 0xfc00) == 0xdc00;
-	uint32_t c = unit ? unit : '?';
-	char utf8[6];
-
-	if (is_low)
-		c = r->surrogate ? 0x10000u + ((r->surrogate & 0x3ffu) << 10 | (unit & 0x3ffu)) : '?';
-	else if (r->surrogate)
-		buf_putc(out, '?');
-	r->surrogate = is_high ? unit : 0;
-	if (!is_high && !(unit == 0xfeff && r->n_read == 2))
-		buf_put(out, view_of(utf8, (size_t)g_unichar_to_utf8(c, utf8)));
-}
-
-/* UTF-16 needs no tables.  A charset converter would need a helper, whose failure would garble the imported mail. */
-static void put_utf16(struct recoder *r, struct view bytes, struct buf *out)
-{
-	const unsigned shift = r->order == UTF16_LITTLE ? 8 : 0;
-
-	for (size_t i = 0; i < bytes.len; r->last_byte = bytes.at[i++])
-		if (++r->n_read % 2 == 0)
-			put_unit(r, (uint16_t)(bytes.at[i] << shift | r->last_byte << (8 - shift)), out);
+	(void)text_put_utf16(&rest, r->encoding, utf8); /* a damaged character costs no message */
+	if (!r->has_begun)
+		buf_consume(utf8, utf8->len - text_without_bom(buf_view(utf8)).len);
+	r->has_begun = true;
+	for (size_t i = 0; i < utf8->len; i++)
+		if (utf8->at[i] == '\0')
+			utf8->at[i] = '?';
+	return piece.len - rest.len;
 }
 
 /* True if the first line ends in CR CR LF; or in CR alone, as most lines do. */
@@ -83,12 +51,12 @@ bool recoder_init(struct recoder *r, struct view head)
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	*r = (struct recoder){ order_of(head) };
-	if (r->order != NOT_UTF16)
-		put_utf16(&(struct recoder){ r->order }, view_sub(head, 0, HEAD_MAX), &utf8);
-	r->has_cr_ends = has_cr_ends(r->order != NOT_UTF16 ? buf_view(&utf8) : head);
+	*r = (struct recoder){ text_encoding_of(head) };
+	if (r->encoding != TEXT_8_BIT)
+		(void)read_utf16(&(struct recoder){ r->encoding }, view_sub(head, 0, HEAD_MAX), &utf8);
+	r->has_cr_ends = has_cr_ends(r->encoding != TEXT_8_BIT ? buf_view(&utf8) : head);
 	buf_finish(&utf8);
-	return r->order != NOT_UTF16 || r->has_cr_ends;
+	return r->encoding != TEXT_8_BIT || r->has_cr_ends;
 }
 
 static void put_pending_line_ends(struct recoder *r, struct buf *out)
@@ -113,15 +81,16 @@ static void put_text(struct recoder *r, struct view text, struct buf *out)
 	}
 }
 
-void recoder_feed(struct recoder *r, struct view piece, struct buf *out)
+size_t recoder_feed(struct recoder *r, struct view piece, struct buf *out)
 {
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	if (r->order != NOT_UTF16)
-		put_utf16(r, piece, &utf8);
-	put_text(r, r->order != NOT_UTF16 ? buf_view(&utf8) : piece, out);
+	if (r->encoding != TEXT_8_BIT)
+		piece.len = read_utf16(r, piece, &utf8);
+	put_text(r, r->encoding != TEXT_8_BIT ? buf_view(&utf8) : piece, out);
 	buf_finish(&utf8);
+	return piece.len;
 }
 
 void recoder_finish(struct recoder *r, struct buf *out)
@@ -137,6 +106,6 @@ void recode(struct view file, struct buf *out)
 		buf_put(out, file);
 		return;
 	}
-	recoder_feed(&r, file, out);
+	(void)recoder_feed(&r, file, out);
 	recoder_finish(&r, out);
 }

@@ -30,9 +30,10 @@ static enum fail read_mac_key(const char *path, struct buf *out, struct failure 
 
 	if (!file)
 		return fail_errno(why, errno, "`acme_eab_key`: cannot read %s", path);
-	buf_init(&text, (size_t)3 * MAC_KEY_FILE_MAX); /* leaves space for converting UTF-16 */
+	buf_init(&text, MAC_KEY_FILE_MAX);
 	text.len = fread(buf_reserve(&text, MAC_KEY_FILE_MAX), 1, MAC_KEY_FILE_MAX, file);
-	if (!feof(file) || text_decode(&text, NULL) != FAIL_NONE || !base64url_read(buf_view(&text), out))
+	if (!feof(file) || text_decode(&text, TEXT_KEEP_BYTES, NULL) != FAIL_NONE ||
+	    !base64url_read(buf_view(&text), out))
 		f = fail_with(why, FAIL_REFUSED, "`acme_eab_key`: %s must contain only the CA's HMAC key, in base64url",
 			      path);
 	(void)fclose(file);

@@ -15,28 +15,24 @@
 
 #define INTERRUPT 3 /* Ctrl-C */
 
-/* True if the line begins with a UTF-16 byte-order mark, as files saved on Windows may. */
-static bool is_wide(const struct buf *line)
-{
-	return view_starts(buf_view(line), VIEW("\xff\xfe")) || view_starts(buf_view(line), VIEW("\xfe\xff"));
-}
-
 /* True if `c` ends the line.  In UTF-16 a newline is two bytes, and either value may also occur in another
  * character. */
-static bool ends_line(const struct buf *line, uint8_t c)
+static bool ends_line(const struct buf *line, enum text_encoding encoding, uint8_t c)
 {
 	uint8_t before;
 
-	if (!is_wide(line))
+	if (encoding == TEXT_8_BIT)
 		return c == '\n';
 	before = line->at[line->len - 1];
-	return line->len % 2 == 1 && (line->at[0] == 0xff ? before == '\n' && c == 0 : before == 0 && c == '\n');
+	return line->len % 2 == 1 && (encoding == TEXT_UTF16_LE ? before == '\n' && c == 0 : before == 0 && c == '\n');
 }
 
-/* Appends a line without its line ending.  Reads byte by byte, to leave the following input unread.  False at end of
+/* Appends a line without its newline.  Reads byte by byte, to leave the following input unread.  False at end of
  * file or if `out` overflows. */
 static bool read_line(int fd, struct buf *out)
 {
+	const bool is_typed = isatty(fd);
+	enum text_encoding encoding = TEXT_8_BIT;
 	bool got = false;
 	uint8_t c;
 
@@ -47,30 +43,23 @@ static bool read_line(int fd, struct buf *out)
 			continue;
 		if (n <= 0 && !got)
 			return false;
-		if (n <= 0 || ends_line(out, c))
+		if (n <= 0 || ends_line(out, encoding, c))
 			break;
-		if (c == INTERRUPT && !is_wide(out))
+		if (c == INTERRUPT && encoding == TEXT_8_BIT)
 			return false;
 		buf_putc(out, c);
 		got = true;
+		if (!is_typed)
+			encoding = text_encoding_of(buf_view(out));
 	}
-	if (is_wide(out))
+	if (encoding != TEXT_8_BIT)
 		out->len -= out->len % 2; /* the first byte of the newline */
-	else if (out->len > 0 && out->at[out->len - 1] == '\r')
-		out->len--;
 	return buf_fits(out);
 }
 
-/* Converts a line that begins with a byte-order mark to UTF-8 without the mark. */
-static bool decode(struct buf *line)
+static void drop_return(struct buf *line)
 {
-	if (!is_wide(line) && !view_starts(buf_view(line), VIEW("\xef\xbb\xbf")))
-		return true;
-	if (text_decode(line, NULL) != FAIL_NONE)
-		return false;
-	if (line->len > 0 && line->at[line->len - 1] == '\n')
-		line->len--;
-	return true;
+	line->len -= line->len > 0 && line->at[line->len - 1] == '\r';
 }
 
 static enum fail read_secret(const char *what, struct buf *out, struct failure *why)
@@ -79,9 +68,12 @@ static enum fail read_secret(const char *what, struct buf *out, struct failure *
 
 	buf_clear(out);
 	got = read_line(STDIN_FILENO, out);
+	if (!text_convert(out, TEXT_KEEP_BYTES))
+		return fail_with(why, FAIL_REFUSED, "the first line of standard input is not text");
+	drop_return(out);
 	if (out->len == 0 || (!got && buf_fits(out)))
 		return fail_with(why, FAIL_REFUSED, "no %s on standard input", what);
-	return decode(out) ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "the first line of standard input is not text");
+	return FAIL_NONE;
 }
 
 enum fail password_from_stdin(struct buf *out, struct failure *why)
@@ -125,6 +117,7 @@ static bool ask(int tty, const char *prompt, struct buf *out)
 	(void)tcsetattr(tty, TCSAFLUSH, &silent); /* first, or a quick answer would be echoed and discarded */
 	put_terminal(tty, prompt);
 	got = read_line(tty, out);
+	drop_return(out);
 	(void)tcsetattr(tty, TCSAFLUSH, &before);
 	put_terminal(tty, "\n");
 	(void)sigprocmask(SIG_SETMASK, &old, NULL);

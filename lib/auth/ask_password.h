@@ -8,7 +8,7 @@
 /* Prompts on the terminal without echo, twice if `again`.  FAIL_NOTFOUND: no terminal; `why` then suggests
  * `instead`.  FAIL_REFUSED: the two entries differ, the user cancelled, or password_check failed.  Blocks. */
 enum fail password_prompt(const char *prompt, bool again, const char *instead, struct buf *out, struct failure *why);
-/* Reads the first line of standard input, in UTF-8, or in UTF-16 with a byte-order mark.  FAIL_REFUSED: no input, or
+/* Reads the first line of standard input, in UTF-8 or UTF-16.  FAIL_REFUSED: no input, or
  * password_check failed.  Blocks. */
 enum fail password_from_stdin(struct buf *out, struct failure *why);
 /* The same for an access token of up to out->max bytes. */

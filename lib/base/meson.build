@@ -42,4 +42,4 @@ base = static_library('base',
   'user_input.c',
   'user_input_amount.c',
   'view.c',
-  kwargs: module, dependencies: [threads, glib, ev, jansson])
+  kwargs: module, dependencies: [threads, glib, ev, jansson, icu])

@@ -18,6 +18,7 @@
 #include "lib/base/base64url.h"
 #include "lib/base/domain.h"
 #include "lib/base/json_get.h"
+#include "lib/base/text.h"
 
 #include "lib/base/banned.h"
 
@@ -81,7 +82,7 @@ static struct view host_of(struct view origin)
 static enum fail read_client_data(enum webauthn_ceremony ceremony, struct view text, struct arena *arena,
 				  struct webauthn_response *out, struct failure *why)
 {
-	const struct view bom = VIEW("\xef\xbb\xbf"), bare = view_from(text, view_starts(text, bom) ? bom.len : 0);
+	const struct view bare = text_without_bom(text);
 	json_t *json = bare.len ? json_loadb((const char *)bare.at, bare.len, JSON_REJECT_DUPLICATES, NULL) : NULL;
 	const struct view host = host_of(json_get_text(json, "origin")), challenge = json_get_text(json, "challenge");
 	enum fail f = FAIL_NONE;

@@ -4,7 +4,6 @@
 #include "import/report.h"
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
-#include "lib/base/text.h"
 #include "mailbox/quota.h"
 #include "main/offline/import_host.h"
 
@@ -104,20 +103,6 @@ static void set_quota(struct host_import *h, const struct host_user *u, bool is_
 			   is_lifted ? "none" : host_text(h->plan, "%llu", (unsigned long long)u->quota_messages));
 }
 
-/* Old passwd files are in Latin-1. */
-static void set_name(struct host_import *h, const struct host_user *u)
-{
-	struct buf name;
-
-	buf_init(&name, SIZE_MAX);
-	buf_puts(&name, u->full_name);
-	if (view_is_utf8(buf_view(&name)) || text_from_windows(&name, NULL) == FAIL_NONE)
-		set_option(h, u->name, "--name", host_text(h->plan, "%.*s", VIEW_FMT(buf_view(&name))));
-	else
-		host_omit(h->plan, u->name, "the name, which is not text; see `user set`");
-	buf_finish(&name);
-}
-
 /* A suspended user gets the old password last, so that an interrupted import opens no closed account. */
 static bool add_user(struct host_import *h, const struct host_user *u)
 {
@@ -135,7 +120,7 @@ static bool add_user(struct host_import *h, const struct host_user *u)
 		(void)host_import_change(h, u->name, HOST_WORDS("passwd", "--hash-stdin", "--", u->name), hash);
 	set_quota(h, u, false);
 	if (u->full_name)
-		set_name(h, u);
+		set_option(h, u->name, "--name", u->full_name);
 	return true;
 }
 

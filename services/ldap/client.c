@@ -381,7 +381,8 @@ static enum fail read_authorities(const char *path, struct buf *out, struct fail
 		return fail_errno(why, errno, "cannot read %s", path);
 	out->len = fread(buf_reserve(out, CA_FILE_MAX), 1, CA_FILE_MAX, file);
 	(void)fclose(file);
-	if (text_decode(out, why) != FAIL_NONE || view_search(buf_view(out), 0, VIEW("CERTIFICATE-----")) == SIZE_MAX)
+	if (text_decode(out, TEXT_KEEP_BYTES, why) != FAIL_NONE ||
+	    view_search(buf_view(out), 0, VIEW("CERTIFICATE-----")) == SIZE_MAX)
 		return fail_with(why, FAIL_REFUSED, "%s has no certificate in PEM format", path);
 	return FAIL_NONE;
 }

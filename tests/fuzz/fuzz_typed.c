@@ -82,11 +82,14 @@ static void check_encodings(struct view text, struct buf *out)
 	assert(view_is_utf8(buf_view(out)) || !view_is_utf8(text));
 	buf_clear(out);
 	buf_put(out, text);
-	if (text_decode(out, &why) == FAIL_NONE)
+	if (text_decode(out, TEXT_KEEP_BYTES, &why) == FAIL_NONE)
 		assert(view_find(buf_view(out), 0, '\r') == out->len);
-	buf_clear(out);
-	buf_put(out, text);
-	assert(text_from_windows(out, &why) != FAIL_NONE || view_is_utf8(buf_view(out)));
+	for (enum text_legacy legacy = TEXT_BY_CHARACTER; legacy <= TEXT_AS_A_WHOLE; legacy++) {
+		buf_clear(out);
+		buf_put(out, text);
+		(void)text_convert(out, legacy);
+		assert(view_is_utf8(buf_view(out)));
+	}
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)

@@ -105,6 +105,7 @@ unit_tests = {
   'lib/spf_check': ['dns_facts.c'],
   'lib/srs': [],
   'lib/stream': [],
+  'lib/text': [],
   'lib/tls_dial': [],
   'lib/web_auth': [],
   'lib/webpush': [],

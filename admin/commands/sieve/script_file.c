@@ -32,25 +32,6 @@ static enum fail read_all(FILE *file, const char *path, struct buf *out, struct 
 			      : FAIL_NONE;
 }
 
-/* Converts the text to UTF-8.  Valid UTF-8 is kept unchanged, including its line endings. */
-static enum fail decode(struct buf *text, const char *path, struct failure *why)
-{
-	static const struct view mark = VIEW("\xef\xbb\xbf");
-	struct view all = buf_view(text);
-	struct failure trouble;
-	struct buf utf8;
-
-	if (view_starts(all, mark))
-		buf_consume(text, mark.len);
-	else if (view_find(all, 0, '\0') < all.len && text_decode(text, &trouble) != FAIL_NONE)
-		return fail_with(why, FAIL_REFUSED, "%s: %s", path, trouble.text);
-	buf_init(&utf8, SIZE_MAX);
-	sieve_to_utf8(buf_view(text), &utf8);
-	buf_finish(text);
-	*text = utf8;
-	return FAIL_NONE;
-}
-
 enum fail script_file_read(const char *path, struct buf *out, struct failure *why)
 {
 	const char *called = is_standard_input(path) ? "standard input" : path;
@@ -62,7 +43,11 @@ enum fail script_file_read(const char *path, struct buf *out, struct failure *wh
 	f = read_all(file, called, out, why);
 	if (file != stdin)
 		(void)fclose(file);
-	return f == FAIL_NONE ? decode(out, called, why) : f;
+	if (f != FAIL_NONE)
+		return f;
+	if (!text_convert(out, TEXT_BY_CHARACTER) || view_find(buf_view(out), 0, '\0') < out->len)
+		return fail_with(why, FAIL_REFUSED, "%s: not a text file", called);
+	return FAIL_NONE;
 }
 
 int script_file_check(const char *path)

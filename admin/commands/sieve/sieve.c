@@ -3,6 +3,7 @@
 #include "admin/command_table.h"
 #include "admin/user_words.h"
 #include "lib/base/limits.h"
+#include "lib/base/text.h"
 #include "mailbox/scripts.h"
 
 #include "lib/base/banned.h"
@@ -180,7 +181,7 @@ static void print_script(struct command_ctx *ctx, struct view text)
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	sieve_to_utf8(text, &utf8);
+	text_put_8_bit(text, TEXT_BY_CHARACTER, &utf8);
 	ctx->out(ctx, buf_view(&utf8));
 	buf_finish(&utf8);
 }
