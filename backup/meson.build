@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/confine', 'lib/age', 'objstore', 'lib/net/curl_handle.h']
+uses = ['lib/base', 'lib/confine', 'lib/xml', 'lib/age', 'objstore', 'lib/net/curl_handle.h']
 public = ['backend.h', 'backup.h', 'catalog.h', 'fetch.h', 'proxy.h', 'prune.h', 'reader.h', 'target.h']
 
 backup = static_library('backup',
@@ -21,7 +21,6 @@ backup = static_library('backup',
   's3_client.c',
   's3_error.c',
   's3_versions.c',
-  's3_xml.c',
   'send.c',
   'sftp.c',
   'sftp_host.c',

@@ -103,7 +103,7 @@ enum fail backup_s3_prepare_erasing(struct backup_target *t, enum bucket_version
 	if (result == FAIL_REFUSED)
 		*out = VERSIONING_UNKNOWN;
 	else if (result == FAIL_NONE)
-		*out = has_versions(view_trim(s3_xml_text(get.document, "Status"))) ? VERSIONING_ON : VERSIONING_OFF;
+		*out = has_versions(view_trim(xml_child_text(get.document, "Status"))) ? VERSIONING_ON : VERSIONING_OFF;
 	s3_of(t)->erases_versions = result == FAIL_NONE && *out == VERSIONING_ON;
 	s3_request_finish(&get);
 	return result == FAIL_REFUSED ? FAIL_NONE : result;
@@ -266,19 +266,19 @@ static enum fail put_parts(struct s3 *s, const char *name, const char *upload, s
 	return result;
 }
 
-static void drop_upload(struct s3 *s, const struct s3_xml *upload)
+static void drop_upload(struct s3 *s, const struct xml_element *upload)
 {
 	char name[BACKUP_NAME_MAX + 1];
 	struct s3_request drop = { .method = "DELETE", .name = name };
 	struct buf query;
 
 	(void)snprintf(name, sizeof(name), "%.*s",
-		       VIEW_FMT(view_sub(s3_xml_text(upload, "Key"), strlen(s->client.prefix), BACKUP_NAME_MAX)));
+		       VIEW_FMT(view_sub(xml_child_text(upload, "Key"), strlen(s->client.prefix), BACKUP_NAME_MAX)));
 	if (!backup_name_is_valid(name))
 		return;
 	buf_init(&query, SIZE_MAX);
 	buf_puts(&query, "uploadId=");
-	percent_encode(&query, s3_xml_text(upload, "UploadId"), PERCENT_UNRESERVED);
+	percent_encode(&query, xml_child_text(upload, "UploadId"), PERCENT_UNRESERVED);
 	buf_putc(&query, '\0');
 	drop.query = (const char *)query.at;
 	(void)tell(s, &drop, NULL);
@@ -301,8 +301,8 @@ static void drop_old_uploads(struct s3 *s)
 	buf_putc(&query, '\0');
 	list.query = (const char *)query.at;
 	if (s3_request_try(&s->client, &list, NULL) == FAIL_NONE)
-		for (const struct s3_xml *upload = list.document->child; upload; upload = upload->next) {
-			struct view began = s3_xml_text(upload, "Initiated");
+		for (const struct xml_element *upload = list.document->children; upload; upload = upload->next) {
+			struct view began = xml_child_text(upload, "Initiated");
 
 			if (began.len > 0 && view_compare(began, before) < 0)
 				drop_upload(s, upload);
@@ -321,7 +321,7 @@ static enum fail begin_parts(struct s3 *s, const char *name, struct buf *upload,
 	drop_old_uploads(s);
 	result = s3_request_run(&s->client, &begin, why);
 	if (result == FAIL_NONE) {
-		percent_encode(upload, s3_xml_text(begin.document, "UploadId"), PERCENT_UNRESERVED);
+		percent_encode(upload, xml_child_text(begin.document, "UploadId"), PERCENT_UNRESERVED);
 		if (upload->len == 0 || !buf_fits(upload))
 			result = fail_with(why, FAIL_REFUSED, "%s does not support multipart uploads",
 					   s->client.endpoint);
@@ -426,24 +426,24 @@ static enum fail bad_listing(const struct s3 *s, const char *what, struct failur
 }
 
 /* Adds the files of one page, and replaces `token` with that of the next; empty: there is none.  (S3) */
-static enum fail read_page(const struct s3 *s, const struct s3_xml *page, struct backup_files *out, struct buf *token,
-			   struct failure *why)
+static enum fail read_page(const struct s3 *s, const struct xml_element *page, struct backup_files *out,
+			   struct buf *token, struct failure *why)
 {
-	struct view prefix = view_str(s->client.prefix), next = s3_xml_text(page, "NextContinuationToken");
-	struct view truncated = view_trim(s3_xml_text(page, "IsTruncated"));
+	struct view prefix = view_str(s->client.prefix), next = xml_child_text(page, "NextContinuationToken");
+	struct view truncated = view_trim(xml_child_text(page, "IsTruncated"));
 
-	for (const struct s3_xml *e = page->child; e; e = e->next) {
-		struct view key = s3_xml_text(e, "Key");
+	for (const struct xml_element *e = page->children; e; e = e->next) {
+		struct view key = xml_child_text(e, "Key");
 		struct backup_file *file;
 		uint64_t len;
 
-		if (!s3_xml_is(e, "Contents"))
+		if (!xml_is_named(e, "Contents"))
 			continue;
-		if (key.len == 0 || !view_decimal(view_trim(s3_xml_text(e, "Size")), UINT64_MAX, &len))
+		if (key.len == 0 || !view_decimal(view_trim(xml_child_text(e, "Size")), UINT64_MAX, &len))
 			return bad_listing(s, "with an entry that has no name or size", why);
 		file = view_starts(key, prefix) ? backup_files_add(out, view_from(key, prefix.len), len) : NULL;
 		if (file)
-			file->stored_s = s3_xml_time(e, "LastModified");
+			file->stored_s = s3_entry_time(e);
 	}
 	if (view_equal_nocase(truncated, VIEW("false")))
 		next = VIEW_NONE;

@@ -6,6 +6,7 @@
 
 #include "backup/backend.h"
 #include "backup/sigv4.h"
+#include "lib/base/rfc3339.h"
 
 #include "lib/base/banned.h"
 
@@ -234,6 +235,16 @@ static enum fail explain_transfer(const struct s3_client *c, CURLcode code, stru
 	return class;
 }
 
+/* Returns NULL if the body is not XML.  A server may send white space while it works, even before the declaration. */
+static const struct xml_element *read_document(struct view body, struct arena *arena)
+{
+	const struct xml_element *root;
+
+	while (body.len > 0 && body.at[0] <= ' ')
+		body = view_from(body, 1);
+	return body.len > 0 && xml_read(body, arena, &root, NULL) == FAIL_NONE ? root : NULL;
+}
+
 static enum fail exchange(struct s3_client *c, struct s3_attempt *a, struct failure *why)
 {
 	struct s3_request *r = a->request;
@@ -253,7 +264,7 @@ static enum fail exchange(struct s3_client *c, struct s3_attempt *a, struct fail
 	(void)curl_easy_getinfo(a->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
 	if (retry_after_s > 0)
 		a->retry_after_ms = (retry_after_s < INT32_MAX ? retry_after_s : INT32_MAX) * 1000;
-	r->document = s3_xml_parse(buf_view(&a->body), &r->arena);
+	r->document = read_document(buf_view(&a->body), &r->arena);
 	if (a->sink_result != FAIL_NONE)
 		result = a->sink_result;
 	else if (code != CURLE_OK)
@@ -481,4 +492,12 @@ void s3_client_finish(struct s3_client *c)
 	mem_free(c->prefix);
 	mem_free(c->region);
 	mem_free(c->advice);
+}
+
+int64_t s3_entry_time(const struct xml_element *entry)
+{
+	const struct view text = view_trim(xml_child_text(entry, "LastModified"));
+	int64_t seconds;
+
+	return rfc3339_parse(text, RFC3339_ISO8601, &seconds, NULL) && seconds > 0 ? seconds : 0;
 }

@@ -4,8 +4,8 @@
 #ifndef BACKUP_S3_CLIENT_H
 #define BACKUP_S3_CLIENT_H
 
-#include "backup/s3_xml.h"
 #include "backup/transfer.h"
+#include "lib/xml/xml.h"
 
 #define S3_MD5_LEN  16u
 #define S3_ETAG_MAX 80u /* bytes with the NUL; ours: the ETag of a multipart upload has 38 */
@@ -37,9 +37,9 @@ struct s3_request {
 
 	/* Results. */
 	long status;
-	const struct s3_xml *document; /* NULL: absent or malformed */
-	char etag[S3_ETAG_MAX];        /* without its quotes */
-	uint64_t len;                  /* Content-Length */
+	const struct xml_element *document; /* NULL: absent or malformed */
+	char etag[S3_ETAG_MAX];             /* without its quotes */
+	uint64_t len;                       /* Content-Length */
 	uint64_t received;
 	struct view bucket_region; /* x-amz-bucket-region */
 	int64_t server_time;       /* Date, in seconds since 1970; 0: unknown */
@@ -61,5 +61,8 @@ void s3_request_finish(struct s3_request *r);
 /* Classifies a complete response, and names the cause of a failure (s3_error.c).  `body` is empty if it was a file. */
 enum fail s3_response_check(const struct s3_client *c, const struct s3_request *r, struct view body,
 			    struct failure *why);
+
+/* Returns the LastModified of an entry of a listing, in seconds since 1970; 0 if it is missing or invalid. */
+int64_t s3_entry_time(const struct xml_element *entry);
 
 #endif

@@ -73,11 +73,12 @@ static bool mentions(struct view text, const char *const *words)
 
 static bool hint_region(const struct s3_client *c, const struct s3_request *r, struct buf *hint)
 {
-	struct view region = r->bucket_region.len > 0 ? r->bucket_region : s3_xml_text(r->document, "Region");
-	struct view endpoint = s3_xml_text(r->document, "Endpoint");
+	struct view region = r->bucket_region.len > 0 ? r->bucket_region : xml_child_text(r->document, "Region");
+	struct view endpoint = xml_child_text(r->document, "Endpoint");
 	bool redirects = r->status / 100 == 3, differs = region.len > 0 && !view_equal(region, view_str(c->region));
 
-	if (!redirects && !(differs && r->status == 400) && !is_one_of(s3_xml_text(r->document, "Code"), region_codes))
+	if (!redirects && !(differs && r->status == 400) &&
+	    !is_one_of(xml_child_text(r->document, "Code"), region_codes))
 		return false;
 	buf_puts(hint, "check region and endpoint");
 	if (differs)
@@ -93,7 +94,7 @@ static bool hint_clock(const struct s3_request *r, struct buf *hint)
 	long long ahead_s = r->server_time ? time(NULL) - r->server_time : 0;
 	bool skewed = llabs(ahead_s) > SKEW_MAX_S;
 
-	if (!view_equal(s3_xml_text(r->document, "Code"), VIEW("RequestTimeTooSkewed")) &&
+	if (!view_equal(xml_child_text(r->document, "Code"), VIEW("RequestTimeTooSkewed")) &&
 	    !(skewed && (r->status == 400 || r->status == 401 || r->status == 403)))
 		return false;
 	buf_puts(hint, "set the clock of this node");
@@ -106,7 +107,7 @@ static bool hint_clock(const struct s3_request *r, struct buf *hint)
 /* Appends advice for a permanent error. */
 static void put_hint(const struct s3_client *c, const struct s3_request *r, struct buf *hint)
 {
-	struct view code = s3_xml_text(r->document, "Code");
+	struct view code = xml_child_text(r->document, "Code");
 
 	if (view_equal(code, VIEW("NoSuchBucket")))
 		buf_puts(hint, "create the bucket first, or check its name, region and endpoint");
@@ -118,7 +119,7 @@ static void put_hint(const struct s3_client *c, const struct s3_request *r, stru
 		buf_puts(hint, "Posthorn sends only path-style requests; use a provider that accepts them");
 	else if (r->status == 413)
 		buf_puts(hint, "the server, or a proxy in front of it, must allow requests of 64 MiB");
-	else if (mentions(s3_xml_text(r->document, "Message"), limit_words))
+	else if (mentions(xml_child_text(r->document, "Message"), limit_words))
 		buf_puts(hint, "raise this limit at the server or provider");
 	else if (hint_region(c, r, hint) || hint_clock(r, hint))
 		return;
@@ -132,7 +133,7 @@ static void put_hint(const struct s3_client *c, const struct s3_request *r, stru
 
 static enum fail classify(const struct s3_request *r)
 {
-	struct view code = s3_xml_text(r->document, "Code"), message = s3_xml_text(r->document, "Message");
+	struct view code = xml_child_text(r->document, "Code"), message = xml_child_text(r->document, "Message");
 
 	if (is_one_of(code, transient_codes))
 		return FAIL_LATER;
@@ -147,7 +148,7 @@ static enum fail classify(const struct s3_request *r)
 
 static enum fail explain_error(const struct s3_client *c, const struct s3_request *r, struct failure *why)
 {
-	struct view code = s3_xml_text(r->document, "Code"), message = s3_xml_text(r->document, "Message");
+	struct view code = xml_child_text(r->document, "Code"), message = xml_child_text(r->document, "Message");
 	enum fail class = classify(r);
 	struct buf hint;
 
@@ -168,9 +169,9 @@ enum fail s3_response_check(const struct s3_client *c, const struct s3_request *
 {
 	static const char *const html_words[] = { "<!doctype html", "<html", NULL };
 
-	if (r->status / 100 != 2 || s3_xml_is(r->document, "Error"))
+	if (r->status / 100 != 2 || xml_is_named(r->document, "Error"))
 		return explain_error(c, r, why);
-	if (r->root ? s3_xml_is(r->document, r->root) : r->document || !view_starts(body, VIEW("<")))
+	if (r->root ? xml_is_named(r->document, r->root) : r->document || !view_starts(body, VIEW("<")))
 		return FAIL_NONE;
 	if (r->document || mentions(view_sub(body, 0, MESSAGE_MAX), html_words))
 		return fail_with(why, FAIL_REFUSED, "%s%s answers %ld, but not with an S3 response: " ENDPOINT,

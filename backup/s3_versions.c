@@ -40,9 +40,9 @@ static void put_query(struct buf *out, const struct s3_client *c, struct view pr
 	buf_putc(out, '\0');
 }
 
-static void put_version_query(struct buf *out, const struct s3_xml *entry)
+static void put_version_query(struct buf *out, const struct xml_element *entry)
 {
-	const struct view id = s3_xml_text(entry, "VersionId");
+	const struct view id = xml_child_text(entry, "VersionId");
 
 	buf_puts(out, "versionId=");
 	percent_encode(out, id.len > 0 ? id : VIEW("null"), PERCENT_UNRESERVED);
@@ -50,17 +50,17 @@ static void put_version_query(struct buf *out, const struct s3_xml *entry)
 }
 
 /* The versions of a file are listed together, newest first. */
-static enum fail add_version(struct version_listing *l, const struct s3_xml *e, struct failure *why)
+static enum fail add_version(struct version_listing *l, const struct xml_element *e, struct failure *why)
 {
-	const struct view prefix = view_str(l->client->prefix), key = s3_xml_text(e, "Key");
+	const struct view prefix = view_str(l->client->prefix), key = xml_child_text(e, "Key");
 	const struct view name = view_from(key, prefix.len);
 	struct backup_file *file = l->files->n > 0 ? &l->files->at[l->files->n - 1] : NULL;
-	const int64_t stored_s = s3_xml_time(e, "LastModified");
+	const int64_t stored_s = s3_entry_time(e);
 	struct buf query;
 	uint64_t len = 0;
 
 	if (key.len == 0 ||
-	    (l->queries && (stored_s == 0 || !view_decimal(view_trim(s3_xml_text(e, "Size")), UINT64_MAX, &len))))
+	    (l->queries && (stored_s == 0 || !view_decimal(view_trim(xml_child_text(e, "Size")), UINT64_MAX, &len))))
 		return bad_listing(l->client, "with an entry that has no name, size or time", why);
 	if (!view_starts(key, prefix))
 		return FAIL_NONE;
@@ -79,20 +79,20 @@ static enum fail add_version(struct version_listing *l, const struct s3_xml *e, 
 	return FAIL_NONE;
 }
 
-static enum fail read_page(struct version_listing *l, const struct s3_xml *page, struct failure *why)
+static enum fail read_page(struct version_listing *l, const struct xml_element *page, struct failure *why)
 {
-	const struct view next = s3_xml_text(page, "NextKeyMarker");
+	const struct view next = xml_child_text(page, "NextKeyMarker");
 	enum fail result = FAIL_NONE;
 
-	for (const struct s3_xml *e = page->child; e && result == FAIL_NONE; e = e->next)
-		if (s3_xml_is(e, "Version"))
+	for (const struct xml_element *e = page->children; e && result == FAIL_NONE; e = e->next)
+		if (xml_is_named(e, "Version"))
 			result = add_version(l, e, why);
 	buf_clear(&l->query);
-	if (result != FAIL_NONE || view_equal_nocase(view_trim(s3_xml_text(page, "IsTruncated")), VIEW("false")))
+	if (result != FAIL_NONE || view_equal_nocase(view_trim(xml_child_text(page, "IsTruncated")), VIEW("false")))
 		return result;
 	if (next.len == 0)
 		return bad_listing(l->client, "that is truncated, without a marker", why);
-	put_query(&l->query, l->client, VIEW_NONE, next, s3_xml_text(page, "NextVersionIdMarker"));
+	put_query(&l->query, l->client, VIEW_NONE, next, xml_child_text(page, "NextVersionIdMarker"));
 	return FAIL_NONE;
 }
 
@@ -103,7 +103,7 @@ static enum fail list_page(struct version_listing *l, struct failure *why)
 
 	if (result == FAIL_NONE)
 		result = read_page(l, list.document, why);
-	else if (l->files->n == 0 && (list.status == 501 || s3_xml_is(list.document, "ListBucketResult")))
+	else if (l->files->n == 0 && (list.status == 501 || xml_is_named(list.document, "ListBucketResult")))
 		result = FAIL_NOTFOUND;
 	s3_request_finish(&list);
 	return result;
@@ -127,16 +127,16 @@ enum fail s3_versions_list(struct s3_client *c, struct backup_files *out, GHashT
 static enum fail find_oldest(struct s3_client *c, const char *name, struct buf *query, struct failure *why)
 {
 	struct s3_request list = { .method = "GET", .root = "ListVersionsResult" };
-	const struct s3_xml *oldest = NULL;
+	const struct xml_element *oldest = NULL;
 	enum fail result;
 
 	buf_clear(query);
 	put_query(query, c, view_str(name), VIEW_NONE, VIEW_NONE);
 	list.query = (const char *)query->at;
 	result = s3_request_run(c, &list, why);
-	for (const struct s3_xml *e = result == FAIL_NONE ? list.document->child : NULL; e; e = e->next)
-		if (view_equal(view_from(s3_xml_text(e, "Key"), strlen(c->prefix)), view_str(name)) &&
-		    (s3_xml_is(e, "Version") || !s3_xml_is(oldest, "Version")))
+	for (const struct xml_element *e = result == FAIL_NONE ? list.document->children : NULL; e; e = e->next)
+		if (view_equal(view_from(xml_child_text(e, "Key"), strlen(c->prefix)), view_str(name)) &&
+		    (xml_is_named(e, "Version") || !xml_is_named(oldest, "Version")))
 			oldest = e;
 	buf_clear(query);
 	if (oldest)

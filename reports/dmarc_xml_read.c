@@ -1,5 +1,6 @@
 /* reports/dmarc_xml_read.c - parses DMARC aggregate reports with expat (dmarc_xml.h).  An element is recognised by its
- * path from the root, without namespace prefixes. */
+ * path from the root, without namespace prefixes.  A report can have a million elements, too many for a tree
+ * (lib/xml/xml.h), so it is read as a stream. */
 #include "reports/dmarc_xml.h"
 
 #include <limits.h>

@@ -1,4 +1,5 @@
-/* import/collections/multistatus.h - reads another server's answer to PROPFIND (RFC 4918 13).  Does not block. */
+/* import/collections/multistatus.h - reads another server's answer to PROPFIND (RFC 4918 13).  Does not block.
+ * A listing can have a million entries, too many for a tree (lib/xml/xml.h), so it is read as a stream. */
 #ifndef IMPORT_COLLECTIONS_MULTISTATUS_H
 #define IMPORT_COLLECTIONS_MULTISTATUS_H
 

@@ -191,11 +191,24 @@ const struct xml_element *xml_child(const struct xml_element *parent, const char
 
 const struct xml_element *xml_find(const struct xml_element *e, const char *local_name)
 {
-	const struct xml_element *found = view_equal(xml_local_name(e->name), view_str(local_name)) ? e : NULL;
+	const struct xml_element *found = xml_is_named(e, local_name) ? e : NULL;
 
 	for (const struct xml_element *child = e->children; child && !found; child = child->next)
 		found = xml_find(child, local_name);
 	return found;
+}
+
+bool xml_is_named(const struct xml_element *e, const char *local_name)
+{
+	return e && view_equal(xml_local_name(e->name), view_str(local_name));
+}
+
+struct view xml_child_text(const struct xml_element *parent, const char *local_name)
+{
+	for (const struct xml_element *e = parent ? parent->children : NULL; e; e = e->next)
+		if (xml_is_named(e, local_name))
+			return e->text;
+	return VIEW_NONE;
 }
 
 struct view xml_attribute(const struct xml_element *e, const char *name)

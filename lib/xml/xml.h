@@ -35,6 +35,10 @@ bool xml_is(const struct xml_element *e, const char *name);
 const struct xml_element *xml_child(const struct xml_element *parent, const char *name);
 /* Returns the first element at or below `e` with that local name, in any namespace; or NULL. */
 const struct xml_element *xml_find(const struct xml_element *e, const char *local_name);
+/* True if `e` is not NULL and has that local name, in any namespace. */
+bool xml_is_named(const struct xml_element *e, const char *local_name);
+/* Returns the text of the first child with that local name; VIEW_NONE if there is none, or if `parent` is NULL. */
+struct view xml_child_text(const struct xml_element *parent, const char *local_name);
 /* Returns an attribute's value; VIEW_NONE if there is none. */
 struct view xml_attribute(const struct xml_element *e, const char *name);
 /* Returns the text without the white space around it; VIEW_NONE if `e` is NULL. */

@@ -1,9 +1,7 @@
-/* Listings of a backup target: the index of a git remote, or a bucket's XML.  An accepted index round-trips; a document
- * is rejected without the end tag of its root element. */
+/* The index of a git remote that is a backup target.  An accepted index round-trips. */
 #include <assert.h>
 
 #include "backup/git_index.h"
-#include "backup/s3_xml.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
@@ -28,19 +26,8 @@ static void try_index(struct view text)
 	bundle_index_finish(&index);
 }
 
-static void try_document(struct view text)
-{
-	struct arena arena;
-
-	arena_init(&arena);
-	if (s3_xml_parse(text, &arena) && text.at[text.len - 1] == '>')
-		assert(!s3_xml_parse(view_sub(text, 0, text.len - 1), &arena));
-	arena_finish(&arena);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	try_index(view_of(data, len));
-	try_document(view_of(data, len));
 	return 0;
 }
