@@ -11,6 +11,7 @@
 
 #define DATE_LEN_MAX 256u /* bytes examined; ours */
 #define NUMBERS      3u
+#define YEAR_1900_S  INT64_C(-2208988800)
 
 struct number {
 	uint64_t value;
@@ -38,11 +39,16 @@ static bool is_letter(uint8_t c)
 	return ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z';
 }
 
-/* "Dec", "december" */
+/* "Dec", "december"; or "GMT-0700", as JavaScript writes a zone */
 static void read_word(struct reader *r)
 {
 	size_t len = 0;
 
+	if (view_starts(r->v, VIEW("GMT-"))) {
+		r->v = view_from(r->v, strlen("GMT-"));
+		r->v = view_from(r->v, count_digits(r->v));
+		return;
+	}
 	if (!r->month)
 		r->month = (unsigned)(calendar_find_month(r->v) + 1);
 	while (len < r->v.len && is_letter(r->v.at[len]))
@@ -172,28 +178,40 @@ static bool read_time(struct view *v, int64_t *seconds)
 	return parts > 1;
 }
 
-/* Seconds east of UTC: "+0130", "-08:00", "EST" (RFC 5322 4.3); 0 for any other. */
-static int64_t read_zone(struct view v)
+/* Finds the first valid time, and advances `v` beyond it. */
+static bool find_time(struct view *v, int64_t *seconds)
+{
+	for (lex_skip(v, NULL); v->len > 0; lex_skip(v, NULL))
+		if (!ascii_is_digit(v->at[0]))
+			*v = view_from(*v, 1);
+		else if (read_time(v, seconds))
+			return true;
+	return false;
+}
+
+/* Reads "+0130", "-08:00" or "EST" (RFC 5322 4.3) as seconds east of UTC. */
+static bool read_zone(struct view v, int64_t *zone_s)
 {
 	static const struct {
 		const char *name;
 		int hours;
-	} zones[] = { { "EDT", -4 }, { "EST", -5 }, { "CDT", -5 }, { "CST", -6 },
-		      { "MDT", -6 }, { "MST", -7 }, { "PDT", -7 }, { "PST", -8 } };
+	} zones[] = { { "UT", 0 },   { "GMT", 0 },  { "Z", 0 },    { "EDT", -4 }, { "EST", -5 }, { "CDT", -5 },
+		      { "CST", -6 }, { "MDT", -6 }, { "MST", -7 }, { "PDT", -7 }, { "PST", -8 } };
 	uint64_t hours, minutes;
-	int64_t offset;
 
 	lex_skip(&v, NULL);
 	for (size_t i = 0; i < sizeof(zones) / sizeof(*zones); i++)
-		if (view_starts_nocase(v, view_str(zones[i].name)))
-			return (int64_t)3600 * zones[i].hours;
+		if (view_starts_nocase(v, view_str(zones[i].name))) {
+			*zone_s = (int64_t)3600 * zones[i].hours;
+			return true;
+		}
 	if (v.len < 5 || (v.at[0] != '+' && v.at[0] != '-'))
-		return 0;
+		return false;
 	if (!view_decimal(view_sub(v, 1, 2), 99, &hours) ||
 	    !view_decimal(view_sub(v, v.at[3] == ':' ? 4 : 3, 2), 59, &minutes))
-		return 0;
-	offset = (int64_t)(hours * 3600 + minutes * 60);
-	return v.at[0] == '-' ? -offset : offset;
+		return false;
+	*zone_s = (int64_t)(hours * 3600 + minutes * 60) * (v.at[0] == '-' ? -1 : 1);
+	return true;
 }
 
 int64_t date_instant_zone(struct view value, int64_t *zone_s)
@@ -202,19 +220,10 @@ int64_t date_instant_zone(struct view value, int64_t *zone_s)
 	struct view v = view_sub(value, 0, DATE_LEN_MAX);
 
 	*zone_s = 0;
-	if (midnight == INT64_MIN)
+	if (midnight == INT64_MIN || !find_time(&v, &seconds))
 		return midnight;
-	for (;;) {
-		lex_skip(&v, NULL);
-		if (v.len == 0)
-			return midnight;
-		if (!ascii_is_digit(v.at[0])) {
-			v = view_from(v, 1);
-		} else if (read_time(&v, &seconds)) {
-			*zone_s = read_zone(v);
-			return midnight + seconds - *zone_s;
-		}
-	}
+	(void)read_zone(v, zone_s);
+	return midnight + seconds - *zone_s;
 }
 
 int64_t date_instant(struct view value)
@@ -222,4 +231,24 @@ int64_t date_instant(struct view value)
 	int64_t zone_s;
 
 	return date_instant_zone(value, &zone_s);
+}
+
+int64_t date_instant_local(struct view value)
+{
+	int64_t midnight = date_written(value), seconds, zone_s;
+	struct view v = view_sub(value, 0, DATE_LEN_MAX);
+	struct tm tm;
+
+	if (midnight < YEAR_1900_S || !find_time(&v, &seconds))
+		return INT64_MIN;
+	for (lex_skip(&v, NULL); v.len > 0; lex_skip(&v, NULL)) {
+		const struct view word = view_cut(&v, ' ');
+
+		if ((view_starts(word, VIEW("GMT")) && read_zone(view_from(word, strlen("GMT")), &zone_s)) ||
+		    read_zone(word, &zone_s))
+			return midnight + seconds - zone_s;
+	}
+	(void)gmtime_r(&(time_t){ midnight + seconds }, &tm);
+	tm.tm_isdst = -1;
+	return mktime(&tm);
 }

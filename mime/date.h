@@ -14,4 +14,9 @@ int64_t date_instant(struct view value);
 /* Like date_instant; also returns the zone, in seconds east of UTC. */
 int64_t date_instant_zone(struct view value, int64_t *zone_s);
 
+/* Like date_instant, for a date that a mail store has written, such as "Thu Nov 29 22:33:52 CET 2001 +0100" in an mbox.
+ * The zone may be any word after the time; without a known zone, the time is local.  INT64_MIN: there is no date since
+ * 1900, or no time. */
+int64_t date_instant_local(struct view value);
+
 #endif

@@ -1,9 +1,9 @@
 #include "import/sources/mbox_format.h"
 
 #include "import/sources/keywords.h"
-#include "import/sources/mail_date.h"
 #include "lib/base/limits.h"
 #include "mailbox/message.h"
+#include "mime/date.h"
 #include "mime/field.h"
 
 #include "lib/base/banned.h"
@@ -139,13 +139,13 @@ static void read_received(struct mbox_metadata *n, struct view value)
 	const uint8_t *last = memrchr(value.at, ';', value.len);
 
 	if (last && n->date == INT64_MIN)
-		mail_date_read(view_from(value, (size_t)(last - value.at) + 1), &n->date);
+		n->date = date_instant_local(view_from(value, (size_t)(last - value.at) + 1));
 }
 
 static void read_date(struct mbox_metadata *n, struct view value)
 {
 	if (n->date == INT64_MIN)
-		mail_date_read(value, &n->date);
+		n->date = date_instant_local(value);
 }
 
 static void read_labels(struct mbox_metadata *n, struct view value)

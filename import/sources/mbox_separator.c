@@ -2,9 +2,9 @@
 
 #include <xxhash.h>
 
-#include "import/sources/mail_date.h"
 #include "lib/base/calendar.h"
 #include "lib/base/text.h"
+#include "mime/date.h"
 #include "mime/field.h"
 
 #include "lib/base/banned.h"
@@ -12,6 +12,7 @@
 #define FROM          VIEW("From ")
 #define SEPARATOR_MAX 1000u /* bytes, as for any line of mail; RFC 5322 2.1.1 */
 #define ID_LEN_MIN    8u    /* bytes of a number too long for a year, price or time; ours */
+#define ZONE_LEN_MAX  5u    /* letters of a zone's name; ours */
 #define SHA1_HEX_LEN  40u
 #define PATCH_DATE    VIEW("Mon Sep 17 00:00:00 2001") /* constant in the output of git format-patch */
 
@@ -78,6 +79,39 @@ enum shape {
 	SHAPE_SENDER,   /* an address, a dash or a long number alone, or a time */
 };
 
+static bool consists_of(struct view word, struct view characters)
+{
+	for (size_t i = 0; i < word.len; i++)
+		if (!is_one_of(word.at[i], characters))
+			return false;
+	return true;
+}
+
+/* mime/date.h skips words that it does not know, but here they show that the line is prose. */
+static bool is_only_date(struct view words)
+{
+	unsigned numbers = 0, offsets = 0;
+
+	while (words.len > 0 && words.at[0] != '(') {
+		struct view word = view_cut(&words, ' ');
+
+		word.len -= word.len > 0 && word.at[word.len - 1] == ',';
+		if (view_starts(word, VIEW("GMT")))
+			word = view_from(word, strlen("GMT"));
+		if (word.len == 3 && (calendar_find_weekday(word) >= 0 || calendar_find_month(word) >= 0))
+			continue;
+		if (word.len <= ZONE_LEN_MAX && consists_of(word, VIEW("ABCDEFGHIJKLMNOPQRSTUVWXYZ")))
+			continue;
+		if (consists_of(word, VIEW("0123456789:")))
+			numbers++;
+		else if (consists_of(word, VIEW("+-0123456789")) && !ascii_is_digit(word.at[0]))
+			offsets++;
+		else
+			return false;
+	}
+	return numbers == 3 && offsets <= 1; /* the day, the time and the year */
+}
+
 static bool read_date(struct view words, int64_t *date)
 {
 	const size_t remote = view_search(words, 0, VIEW(" remote from ")); /* as UUCP has it */
@@ -85,8 +119,11 @@ static bool read_date(struct view words, int64_t *date)
 	if (remote != SIZE_MAX)
 		words.len = remote;
 	for (; words.len > 0; view_cut(&words, ' '))
-		if (calendar_find_weekday(words) >= 0 && mail_date_read(words, date))
-			return true;
+		if (calendar_find_weekday(words) >= 0 && is_only_date(words)) {
+			*date = date_instant_local(words);
+			if (*date != INT64_MIN)
+				return true;
+		}
 	return false;
 }
 

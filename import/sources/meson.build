@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'imapd/date.h', 'imapd/utf7.h', 'mailbox/lanes.h', 'mailbox/message.h',
-  'mime/field.h', 'mime/mime.h', 'mime/text.h', 'mime/words.h',
+  'mime/date.h', 'mime/field.h', 'mime/mime.h', 'mime/text.h', 'mime/words.h',
   'mailbox/special_names.h', 'objstore/oid.h']
 public = ['decompress.h', 'fence.h', 'imap.h', 'mbox_format.h', 'proxy_login.h', 'skipped.h', 'source.h', 'upload.h']
 
@@ -26,7 +26,6 @@ import_sources = static_library('import_sources',
   'imap_reply.c',
   'keywords.c',
   'lines.c',
-  'mail_date.c',
   'mail_file.c',
   'maildir.c',
   'maildir_find.c',

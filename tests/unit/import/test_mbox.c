@@ -1,4 +1,5 @@
 /* mbox files: message boundaries in each dialect, and the metadata that mail clients add. */
+#include "mime/date.h"
 #include "tests/unit/unit.h"
 
 #include "tests/unit/moving_help.h"
@@ -9,7 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "import/sources/mail_date.h"
 #include "import/sources/mbox_separator.h"
 
 #include "lib/base/banned.h"
@@ -55,6 +55,18 @@ static void expect(struct moving_test *t, const char *name, const char *wanted)
 	buf_clear(&t->text);
 }
 
+/* Returns the date that is read from a separator with this text after the sender. */
+static int64_t separator_date(const char *text)
+{
+	struct mbox_splitter s = { 0 };
+	char line[100];
+	int64_t date;
+
+	(void)snprintf(line, sizeof(line), "From a@example.org %s", text);
+	(void)mbox_splitter_take(&s, &(struct line){ .text = view_str(line), .begins = true }, &date);
+	return date;
+}
+
 static void dates_are_read_as_programs_write_them(void **state)
 {
 	static const struct {
@@ -67,6 +79,8 @@ static void dates_are_read_as_programs_write_them(void **state)
 		{ "29 Nov 2001 17:33:52 EST (New York)", 1007073232 },
 		{ "Thu, 29 Nov 01 22:33:52 -0000", 1007073232 },
 		{ "Fri Nov 30 2001 09:33:52 GMT+1100", 1007073232 },
+		{ "Thu Nov 29 17:33:52 GMT-0500 2001", 1007073232 },
+		{ "Thu Nov 29 23:33:52 CET 2001 +0100", 1007073232 },
 		{ "Fri Mar  1 00:00 +0000 2024", 1709251200 },
 	};
 	static const char *const bad[] = {
@@ -78,17 +92,17 @@ static void dates_are_read_as_programs_write_them(void **state)
 		"Thu Nov 29 25:33:52 2001",
 		"Thu Nov 29 22:33:52 2001 and more",
 		"Thu Nov 29 22:33:52 2001 +0000 +0000",
-		"on Thu Nov 29 22:33:52 2001",
+		"Thu on Nov 29 22:33:52 2001",
 	};
-	int64_t date;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
-		if (!mail_date_read(view_str(good[i].text), &date) || date != good[i].date)
+		if (date_instant_local(view_str(good[i].text)) != good[i].date)
 			fail_msg("%s", good[i].text);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		if (mail_date_read(view_str(bad[i]), &date))
+		if (separator_date(bad[i]) != INT64_MIN)
 			fail_msg("%s is no date", bad[i]);
+	assert_int_equal(separator_date(good[0].text), good[0].date);
 }
 
 /* Classifies a line in the middle of a file, between `before` and `next`. */
