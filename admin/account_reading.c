@@ -4,7 +4,7 @@
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/released.h"
 #include "services/credentials/seal_change.h"
-#include "services/system/quota_check.h"
+#include "services/system/bulk_quota.h"
 
 #include "lib/base/banned.h"
 
@@ -60,7 +60,7 @@ enum fail command_check_quota(struct command_ctx *ctx, struct view user, const s
 			      struct view mailbox, struct quota adds, struct failure *why)
 {
 	struct failure note;
-	const enum fail f = quota_check(ctx->host, user, earlier, mailbox, adds, &note, why);
+	const enum fail f = bulk_quota_check(ctx->host, user, earlier, mailbox, adds, &note, why);
 
 	if (note.text[0])
 		command_err(ctx, "note: %s\n", note.text);

@@ -16,7 +16,7 @@ enum fail command_unlock_account(struct command_ctx *ctx, const struct command_a
 				 struct source *s, struct failure *why);
 /* True if this node serves the user, who has no mail yet. */
 bool command_account_is_unused(struct command_ctx *ctx, const char *user);
-/* As quota_check (services/system/quota_check.h), and prints its note. */
+/* As bulk_quota_check (services/system/bulk_quota.h), and prints its note. */
 enum fail command_check_quota(struct command_ctx *ctx, struct view user, const struct home *earlier,
 			      struct view mailbox, struct quota adds, struct failure *why);
 

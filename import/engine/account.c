@@ -22,7 +22,7 @@
 #include "mailbox/table.h"
 #include "mime/isolation.h"
 #include "mime/pieces.h"
-#include "services/system/quota_check.h"
+#include "services/system/bulk_quota.h"
 
 #include "lib/base/banned.h"
 
@@ -471,7 +471,7 @@ static enum fail check_quota(struct import *i, struct failure *why)
 		adds.octets += i->at[k].stored ? i->at[k].size : 0;
 		adds.messages += i->at[k].stored;
 	}
-	f = quota_check(i->host, i->user, i->home, i->here, adds, &note, why);
+	f = bulk_quota_check(i->host, i->user, i->home, i->here, adds, &note, why);
 	if (note.text[0] && i->client)
 		i->client->note(i->client->ctx, note.text);
 	i->is_over_quota = f == FAIL_FULL;

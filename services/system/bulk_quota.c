@@ -1,4 +1,4 @@
-#include "services/system/quota_check.h"
+#include "services/system/bulk_quota.h"
 
 #include "lib/base/progname.h"
 #include "mailbox/users/room_policy.h"
@@ -34,8 +34,8 @@ static enum fail read_usage(struct node_host *host, struct view user, const stru
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
-enum fail quota_check(struct node_host *host, struct view user, const struct home *earlier, struct view mailbox,
-		      struct quota adds, struct failure *note, struct failure *why)
+enum fail bulk_quota_check(struct node_host *host, struct view user, const struct home *earlier, struct view mailbox,
+			   struct quota adds, struct failure *note, struct failure *why)
 {
 	struct directory *d = host->directory(host);
 	struct quota_usage usage = { .limit = directory_quota(d, user) };

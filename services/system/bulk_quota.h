@@ -1,6 +1,6 @@
-/* services/system/quota_check.h - the quota rule (mailbox/quota.h) for import, undelete and restore. */
-#ifndef SERVICES_SYSTEM_QUOTA_CHECK_H
-#define SERVICES_SYSTEM_QUOTA_CHECK_H
+/* services/system/bulk_quota.h - the quota rule (mailbox/quota.h) for import, undelete and restore. */
+#ifndef SERVICES_SYSTEM_BULK_QUOTA_H
+#define SERVICES_SYSTEM_BULK_QUOTA_H
 
 #include "mailbox/quota.h"
 #include "replicate/cluster/host.h"
@@ -9,7 +9,7 @@
  * `earlier` is a state of the account or NULL; with it, repeated checks read only the mailboxes that changed.
  * `note` gets a warning for the user if mail may be deleted to make room; otherwise its text is empty.
  * FAIL_FULL: over quota; `why` gives the numbers and the command that raises the limit. */
-enum fail quota_check(struct node_host *host, struct view user, const struct home *earlier, struct view mailbox,
-		      struct quota adds, struct failure *note, struct failure *why);
+enum fail bulk_quota_check(struct node_host *host, struct view user, const struct home *earlier, struct view mailbox,
+			   struct quota adds, struct failure *note, struct failure *why);
 
 #endif
