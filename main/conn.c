@@ -27,6 +27,7 @@
 #include "main/conn_login.h"
 #include "main/conn_proxy.h"
 #include "main/conn_state.h"
+#include "main/conn_user.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/client_policy.h"
@@ -246,7 +247,7 @@ static void conn_run(struct conn *c)
 	if (c->changing != SESSION_READ && !c->waiting)
 		(void)oblige(c, c->changing);
 	while (!c->waiting && !c->closing && !c->worker->cutting && c->changing == SESSION_READ && !(c->eof && c->in.len == 0)) {
-		if (!oblige(c, c->type->step(c)))
+		if (!oblige(c, conn_user_step(c)))
 			break;
 		now = clock->steady_ms(clock);
 		if (++rounds == CONN_ROUNDS_MAX || now >= began + CONN_TURN_MS) {

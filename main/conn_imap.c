@@ -394,14 +394,7 @@ static void destroy(struct conn *c)
 
 static enum session_want step(struct conn *c)
 {
-	struct source *source = &c->worker->source; /* of all sessions of this worker */
-	struct seal_keys *outer = source->keys;
-	enum session_want want;
-
-	source->keys = c->unlocked.keys;
-	want = imap_session_step(c->imap, &c->in, &c->out);
-	source->keys = outer;
-	return want;
+	return imap_session_step(c->imap, &c->in, &c->out);
 }
 
 static size_t room(const struct conn *c)

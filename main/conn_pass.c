@@ -7,6 +7,7 @@
 #include "main/conn_login.h"
 #include "main/conn_pass_wire.h"
 #include "main/conn_relay.h"
+#include "main/conn_user.h"
 #include "replicate/cluster/host.h"
 
 #include "lib/base/banned.h"
@@ -102,7 +103,7 @@ void conn_pass_confirm_login(struct conn *c)
 	buf_init(&c->in, SIZE_MAX);
 	buf_init(&c->out, SIZE_MAX);
 	c->type->accept_login(c);
-	while (c->type->step(c) == SESSION_WRITE)
+	while (conn_user_step(c) == SESSION_WRITE)
 		continue;
 	buf_put(&unsent, buf_view(&c->out));
 	buf_finish(&c->in);

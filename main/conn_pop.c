@@ -86,31 +86,14 @@ static void host_warm(struct pop_host *h, struct pop_session *s)
 	conn_user_warm(conn_of(h));
 }
 
-/* A pending op of the session. */
-struct op_wait {
-	struct keeper_wait wait;
-	struct conn *conn;
-};
-
-static void op_done(struct keeper_wait *w, enum fail class, const struct op_result *result, const struct failure *why)
+static bool op_done(struct conn *c, enum fail class, const struct failure *why)
 {
-	struct op_wait *o = (struct op_wait *)((uint8_t *)w - offsetof(struct op_wait, wait));
-	struct conn *c = o->conn;
-
-	(void)result;
-	mem_free(o);
-	if (pop_session_op_done(c->pop, class, why))
-		conn_answered(c);
+	return pop_session_op_done(c->pop, class, why);
 }
 
-static void host_submit(struct pop_host *h, struct pop_session *s, struct op *op)
+static void host_submit(struct pop_host *h, struct pop_session *, struct op *op)
 {
-	struct conn *c = conn_of(h);
-	struct op_wait *o = mem_alloc(sizeof(*o));
-
-	(void)s;
-	*o = (struct op_wait){ { op_done }, c };
-	keeper_submit(worker_user_keeper(c->user), op, &o->wait);
+	conn_user_submit(conn_of(h), op, op_done);
 }
 
 static bool host_room(struct pop_host *h, int64_t octets)
@@ -145,14 +128,7 @@ static void destroy(struct conn *c)
 
 static enum session_want step(struct conn *c)
 {
-	struct source *source = &c->worker->source; /* of all sessions of this worker */
-	struct seal_keys *outer = source->keys;
-	enum session_want want;
-
-	source->keys = c->unlocked.keys;
-	want = pop_session_step(c->pop, &c->in, &c->out);
-	source->keys = outer;
-	return want;
+	return pop_session_step(c->pop, &c->in, &c->out);
 }
 
 static uint32_t patience_ms(const struct conn *c)

@@ -63,30 +63,16 @@ static void host_warm(struct sieved_host *h)
 	conn_user_warm(conn_of(h));
 }
 
-/* The session's pending op; there is at most one. */
-struct op_wait {
-	struct keeper_wait wait;
-	struct conn *conn;
-};
-
-static void op_done(struct keeper_wait *w, enum fail class, const struct op_result *result, const struct failure *why)
+/* The session has at most one pending op. */
+static bool op_done(struct conn *c, enum fail class, const struct failure *why)
 {
-	struct op_wait *o = (struct op_wait *)((uint8_t *)w - offsetof(struct op_wait, wait));
-	struct conn *c = o->conn;
-
-	(void)result;
-	mem_free(o);
 	sieved_session_op_done(c->sieved, class, why);
-	conn_answered(c);
+	return true;
 }
 
 static void host_submit(struct sieved_host *h, struct op *op)
 {
-	struct conn *c = conn_of(h);
-	struct op_wait *o = mem_alloc(sizeof(*o));
-
-	*o = (struct op_wait){ { op_done }, c };
-	keeper_submit(worker_user_keeper(c->user), op, &o->wait);
+	conn_user_submit(conn_of(h), op, op_done);
 }
 
 /* The session type. ------------------------------------------------------------------------------------------------ */

@@ -204,6 +204,45 @@ void conn_user_logged_in(struct conn *c, enum fail result)
 	runq_post(&w->q, &c->travel);
 }
 
+/* After login. ----------------------------------------------------------------------------------------------------- */
+
+enum session_want conn_user_step(struct conn *c)
+{
+	struct source *source = &c->worker->source; /* of all sessions of this worker */
+	struct seal_keys *outer = source->keys;
+	enum session_want want;
+
+	if (!reads_mail(c))
+		return c->type->step(c);
+	source->keys = c->unlocked.keys;
+	want = c->type->step(c);
+	source->keys = outer;
+	return want;
+}
+
+struct pending_op {
+	struct keeper_wait wait; /* first: it is cast back */
+	struct conn *conn;
+	conn_op_done *done;
+};
+
+static void op_done(struct keeper_wait *w, enum fail class, const struct op_result *, const struct failure *why)
+{
+	const struct pending_op op = *(struct pending_op *)w;
+
+	mem_free(w);
+	if (op.done(op.conn, class, why))
+		conn_answered(op.conn);
+}
+
+void conn_user_submit(struct conn *c, struct op *op, conn_op_done *done)
+{
+	struct pending_op *pending = mem_alloc(sizeof(*pending));
+
+	*pending = (struct pending_op){ { op_done }, c, done };
+	keeper_submit(worker_user_keeper(c->user), op, &pending->wait);
+}
+
 static void warmed(void *ctx)
 {
 	struct conn *c = ctx;

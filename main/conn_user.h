@@ -15,6 +15,14 @@ void conn_user_ready(struct conn *c);
 /* Detaches the connection from the account.  Safe to call before a login. */
 void conn_user_leave(struct conn *c);
 
+/* Calls the session type's `step`.  If the session reads mail, the worker's source has its keys meanwhile. */
+enum session_want conn_user_step(struct conn *c);
+
+/* Gives the session the result of an op.  True: it waits for no other. */
+typedef bool conn_op_done(struct conn *c, enum fail class, const struct failure *why);
+/* Submits an op to the account.  Calls `done` later, and resumes the session if that returns true. */
+void conn_user_submit(struct conn *c, struct op *op, conn_op_done *done);
+
 /* Loads the objects missing from the worker's source, then calls the session type's `warmed` and resumes the
  * session. */
 void conn_user_warm(struct conn *c);
