@@ -166,6 +166,7 @@ enum directory_op_kind {
 	DIRECTORY_NODE_FOUND,    /* id, key, name, targets (addresses): the first node; owns all lanes, works with 0 */
 	DIRECTORY_NODE_ADD,      /* id, key, name, targets, grants; other: the inviter, who gives some of its
 				    unused lanes.  FAIL_EXISTS: it is a member already.  FAIL_REFUSED: none to spare */
+	DIRECTORY_NODE_JOINED,   /* id: has linked with another full member, so it is `joining` no more */
 	DIRECTORY_NODE_LEAVE,    /* id; its unused lanes pass to the oldest of the others that hold all users */
 	DIRECTORY_NODE_LANE,     /* id; to, or 0: goes on with that lane, or directory_lane_next.  FAIL_REFUSED: it has none */
 	DIRECTORY_NODE_GIVE,     /* id: gets some of the unused lanes of `other`, who makes the change */
@@ -224,6 +225,7 @@ struct directory_op {
 	const struct voucher *voucher; /* verified */
 	unsigned speaks;           /* the highest format that the node can do; 0: as this program */
 	bool thin;
+	bool joining;              /* the new node gets the directory from its inviter, which may still fail */
 	const struct view *grants; /* names of users */
 	unsigned n_grants;
 	struct view quota_storage, quota_messages; /* octets, a number; or "none", "default"; no octets: as it was */

@@ -594,6 +594,7 @@ static const struct {
 	[DIRECTORY_ALIAS_SET] = { DIRECTORY_ALIASES, alias_set },
 	[DIRECTORY_NODE_FOUND] = { DIRECTORY_NODES, directory_node_found },
 	[DIRECTORY_NODE_ADD] = { DIRECTORY_NODES, directory_node_add },
+	[DIRECTORY_NODE_JOINED] = { DIRECTORY_NODES, directory_node_joined },
 	[DIRECTORY_NODE_LEAVE] = { DIRECTORY_NODES, directory_node_leave },
 	[DIRECTORY_NODE_LANE] = { DIRECTORY_NODES, directory_node_lane },
 	[DIRECTORY_NODE_GIVE] = { DIRECTORY_NODES, directory_node_give },

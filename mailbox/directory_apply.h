@@ -19,6 +19,7 @@ struct directory_apply {
 /* The kinds of op on nodes (directory_nodes.c).  Each edits a->next and writes the subject. */
 FAIL_CHECK enum fail directory_node_found(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_add(struct directory_apply *a, struct failure *why);
+FAIL_CHECK enum fail directory_node_joined(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_leave(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_lane(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_node_give(struct directory_apply *a, struct failure *why);

@@ -270,6 +270,8 @@ static void add_with(struct directory_apply *a, const struct directory_node *giv
 
 	for (unsigned i = 0; i < a->op->n_grants; i++)
 		set_line(a, &to, "grant", a->op->grants[i]);
+	if (a->op->joining && a->op->n_grants == 0)
+		set_line(a, &to, "joining", VIEW("yes"));
 	pass_lanes(a, lanes, n, &from, &to);
 	for (unsigned i = 1; i < n; i++)
 		lowest = lanes[i] < lowest ? lanes[i] : lowest;
@@ -322,6 +324,21 @@ enum fail directory_node_add(struct directory_apply *a, struct failure *why)
 	if (a->op->signer)
 		(void)set_voucher(a);
 	say(a, "add", &a->op->id, a->op->name);
+	return FAIL_NONE;
+}
+
+enum fail directory_node_joined(struct directory_apply *a, struct failure *why)
+{
+	struct directory_node n;
+	struct record *r;
+	enum fail f = find_member(a, &a->op->id, &n, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	say(a, "joined", &n.id, n.name);
+	r = record_ref((struct record *)n.record);
+	drop_line(&r, "joining", VIEW("yes"));
+	directory_put(a->next, DIRECTORY_NODES, r);
 	return FAIL_NONE;
 }
 

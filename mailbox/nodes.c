@@ -113,6 +113,7 @@ static bool read_node(const struct record *r, struct directory_node *out)
 	n.name = record_value(r, "name");
 	n.left = record_value(r, "left").len > 0;
 	n.thin = record_value(r, "thin").len > 0;
+	n.joining = record_value(r, "joining").len > 0;
 	n.speaks = (unsigned)number_of(record_value(r, "speaks"), 1);
 	*out = n;
 	return true;

@@ -5,6 +5,7 @@
  *         address HOST:PORT     where others dial it; a set: none for one that only dials out
  *         drain started         or done: its users move to other servers (placement.h)
  *         grant USER            a set: it holds these users alone; none: all of them
+ *         joining yes           a full member that has not linked with another yet, and so has none of their mail
  *         key                   64 hexadecimal digits: its Ed25519 key
  *         lane N                a set: the lanes it owns
  *         format N              the cluster's format; read only by release 1.1 and migrate/
@@ -77,6 +78,7 @@ struct directory_node {
 	uint32_t lane; /* works with */
 	bool left;
 	bool thin;
+	bool joining;
 	unsigned speaks;             /* the highest format that it can do … */
 	struct view addresses[NODE_ADDRESSES_MAX];
 	unsigned n_addresses;

@@ -102,6 +102,7 @@ static void take_directory(struct exchange_worker *w, struct directory *d)
 	env->is_lane_contested = known && directory_lane_is_contested(d, me, env->lane);
 	env->standing.left = known && n.left;
 	env->limited = known && n.n_grants > 0;
+	env->is_joining = known && n.joining;
 	env->directory = d;
 	env->me = *me;
 	env->has_placement = placement_is_used(d);

@@ -124,13 +124,15 @@ static bool trusts(struct keeper_env *env, unsigned slot)
 	return !env->exchange->peers[slot].member.limited;
 }
 
-static bool misses_full_member(const struct exchange_worker *w)
+static bool misses_member(struct keeper_env *env, enum member_stage stage)
 {
+	const struct exchange_worker *w = env->exchange;
 	struct directory_node n;
 
 	for (size_t i = 0; i < directory_count(w->directory, DIRECTORY_NODES); i++)
 		if (directory_node_at(w->directory, i, &n) && !n.left && n.n_grants == 0 &&
-		    !node_id_equal(&n.id, &w->exchange->me) && exchange_slot(w, &n.id) == PEERS_MAX)
+		    n.joining == (stage == MEMBER_JOINING) && !node_id_equal(&n.id, &w->exchange->me) &&
+		    exchange_slot(w, &n.id) == PEERS_MAX)
 			return true;
 	return false;
 }
@@ -142,7 +144,7 @@ static bool awaits_lane(struct keeper_env *env, unsigned slot, uint32_t lane, bo
 	struct directory_node n;
 
 	if (!directory_node_of_lane(w->directory, lane, &n) || n.left || node_id_equal(&n.id, &w->exchange->me))
-		return misses_full_member(w);
+		return misses_member(env, MEMBER_JOINED) || misses_member(env, MEMBER_JOINING);
 	return !node_id_equal(&n.id, &w->peers[slot].id) && (n.n_grants == 0 || !from_full);
 }
 
@@ -227,6 +229,7 @@ void exchange_requests_init(struct keeper_env *env)
 	env->holds = holds;
 	env->trusts = trusts;
 	env->awaits_lane = awaits_lane;
+	env->misses_member = misses_member;
 	env->neighbours = neighbours;
 	env->send = send_to;
 	env->fetch = fetch;

@@ -54,6 +54,8 @@ struct keeper_need {
 	void (*done)(struct keeper_need *n); /* on the worker's thread */
 };
 
+enum member_stage { MEMBER_JOINED, MEMBER_JOINING };
+
 /* What keepers of a worker share.  Changed on the worker's thread alone. */
 struct keeper_env {
 	struct objstore *store;
@@ -88,6 +90,7 @@ struct keeper_env {
 	struct clock_trust *clock_trust;   /* NULL: the clock is trusted */
 	const struct directory *directory; /* lent; NULL: there is no cluster */
 	struct node_id me;
+	bool is_joining;       /* this node has not linked with a full member yet */
 	bool has_placement;    /* placement_is_used */
 	int64_t young_since_ms; /* steady: when the node's changes were last no longer held */
 	unsigned copies;       /* nodes, this one included */
@@ -100,6 +103,8 @@ struct keeper_env {
 	bool (*trusts)(struct keeper_env *env, unsigned slot);
 	/* True if changes of that lane may still come from a member, or from a full one, other than this peer. */
 	bool (*awaits_lane)(struct keeper_env *env, unsigned slot, uint32_t lane, bool from_full);
+	/* True if another full member is not linked: one that is still joining, or one that is not. */
+	bool (*misses_member)(struct keeper_env *env, enum member_stage stage);
 	/* Messages of a limited peer were dropped, since no node has their bodies.  Returns a delivery that tells the
 	 * user, or NULL.  May be NULL. */
 	struct op *(*bodies_lost)(struct keeper_env *env, struct keeper *k, const struct orphans *lost);

@@ -55,11 +55,22 @@ static bool is_postponed(const struct keeper *k, const struct postponed *p)
 	return p && !(k->tip && lanes_cover(home_seen(k->tip), &p->seen));
 }
 
+/* True if a full member is not linked.  A member that has never linked does not count: it may never run. */
 static bool misses_server(const struct taking *t)
 {
 	struct keeper_env *env = t->keeper->env;
 
-	return env->awaits_lane(env, t->slot, env->lane, true);
+	return env->misses_member(env, MEMBER_JOINED);
+}
+
+/* True if all full members have been linked for so long during the wait that each has offered what it has.  That
+ * includes its directory, which says whether a new member has linked with it. */
+static bool has_heard_all(const struct taking *t)
+{
+	struct keeper *k = t->keeper;
+	const struct postponed *p = keeper_peer(k, t->slot)->postponed;
+
+	return is_postponed(k, p) && p->linked_ms != 0 && keeper_now_ms(k) - p->linked_ms >= HAND_OVER_MS;
 }
 
 /* True if every linked full member has our state, and has announced no other. */
@@ -82,7 +93,6 @@ static bool is_level_with_servers(const struct taking *t)
 static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full)
 {
 	struct keeper *k = t->keeper;
-	const struct postponed *p = keeper_peer(k, t->slot)->postponed;
 	const bool is_stray = keeper_is_stray_lane(k, lane);
 
 	if (!k->env->awaits_lane(k->env, t->slot, lane, from_full))
@@ -90,8 +100,7 @@ static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full
 	if (k->env->limited || k->env->format < FORMAT_RUNS || misses_server(t) ||
 	    !(is_stray || k->env->awaits_lane(k->env, t->slot, lane, true)))
 		return true;
-	if (is_postponed(k, p) && p->linked_ms != 0 && keeper_now_ms(k) - p->linked_ms >= HAND_OVER_MS &&
-	    (is_stray || is_level_with_servers(t)))
+	if (has_heard_all(t) && (is_stray || is_level_with_servers(t)))
 		return false;
 	keeper_ask_again_later(k);
 	return true;
@@ -151,7 +160,7 @@ static enum fail check_no_server_has_them(const struct taking *t, struct failure
 	if (misses_server(t)) /* keeper_link_up asks the peer again */
 		return fail_with(why, FAIL_LATER,
 				 "it names messages that the peer lacks; a server that is not connected may have them");
-	if (is_level_with_servers(t))
+	if (is_level_with_servers(t) && (has_heard_all(t) || !k->env->misses_member(k->env, MEMBER_JOINING)))
 		return FAIL_NONE;
 	keeper_ask_again_later(k); /* the servers too */
 	return fail_with(why, FAIL_LATER, "it names messages that the peer lacks; another server may have them");
@@ -311,7 +320,7 @@ static enum fail check_state(struct taking *t, struct home *after, struct home *
 	*amended = NULL;
 	if (f != FAIL_NONE || k->env->limited || k->env->trusts(k->env, t->slot))
 		return f;
-	if (k->is_elsewhere || keeper_is_returning(k))
+	if (k->is_elsewhere || keeper_is_returning(k) || k->env->is_joining)
 		return fail_with(why, FAIL_LATER, "it cannot be checked before the account has arrived from a server");
 	if (k->tip)
 		return safeguard(t, after, unproven, amended, why);

@@ -14,6 +14,7 @@
 #include "lib/base/banned.h"
 
 #define DUTIES_MS  60000 /* interval between checks for duties while nothing happens */
+#define JOINED_MS  10000 /* age of a link from which a new member records its own first link; ours */
 #define TELL_LOOKS 100u  /* polls of a user before the head is sent again */
 
 enum fail standing_check(const struct standing *s, struct failure *why)
@@ -142,8 +143,8 @@ static void hold_for_others(struct membership *m)
 /* Duties.
  *
  * A full member makes these directory changes on its own, one at a time.  It records the lane that a linked laptop now
- * uses, because no node accepts a laptop's directory.  It also records which members are thin, gives lanes to members
- * that have few, signs vouchers, and removes the laptops of users who have left. */
+ * uses, because no node accepts a laptop's directory.  It also records which members are thin or have linked for the
+ * first time, gives lanes to members that have few, signs vouchers, and removes the laptops of users who have left. */
 
 static bool laptop_has_new_lane(struct membership *m, const struct directory *d, struct directory_op *op)
 {
@@ -182,6 +183,27 @@ static bool thinness_has_changed(struct membership *m, const struct directory *d
 	return false;
 }
 
+/* (J5) True if one end of a link between full members is still recorded as joining.  The other end corrects that,
+ * unless it runs release 1.1.  A node that has removed all others has nobody to link with. */
+static bool join_has_ended(struct membership *m, const struct directory *d, const struct directory_node *me,
+			     struct directory_op *op)
+{
+	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
+		struct link *l = peers_slot(m->peers, slot);
+		struct directory_node n;
+		struct link_stats stats;
+
+		if (!l || !directory_node(d, link_id(l), &n) || n.left || n.n_grants > 0)
+			continue;
+		link_stats(l, &stats);
+		*op = (struct directory_op){ .kind = DIRECTORY_NODE_JOINED, .id = n.joining ? n.id : me->id };
+		if (n.joining || (me->joining && clock_steady_ms(m->clock) - stats.opened_ms >= JOINED_MS))
+			return true;
+	}
+	*op = (struct directory_op){ .kind = DIRECTORY_NODE_JOINED, .id = me->id };
+	return me->joining && !there_is_another(d, &me->id, &me->id);
+}
+
 /* (J4) */
 static bool may_give_lanes(struct membership *m, const struct directory *d)
 {
@@ -213,7 +235,7 @@ static bool has_duty(struct membership *m, const struct directory *d, struct dir
 
 	if (!directory_node(d, &m->me, &me) || me.left || me.n_grants > 0)
 		return false;
-	if (thinness_has_changed(m, d, op) || laptop_has_new_lane(m, d, op))
+	if (join_has_ended(m, d, &me, op) || thinness_has_changed(m, d, op) || laptop_has_new_lane(m, d, op))
 		return true;
 	*op = (struct directory_op){ .kind = DIRECTORY_NODE_LANE, .id = m->me };
 	if (directory_lane_is_contested(d, &m->me, me.lane) && directory_lane_next(d, &m->me, &lane)) /* (B6) */

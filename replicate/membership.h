@@ -149,7 +149,10 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
  *      Otherwise, if the inviter were lost, no member would know the new node, and its lane would be assigned again.
  * (J4) If there are other full members, one has the same directory as this node before this node gives lanes away: to a
  *      new node, to a member that has few, or on leaving.  Otherwise this node, if restored from an old copy, might
- *      give away the same lanes twice. */
+ *      give away the same lanes twice.
+ * (J5) A new full member is recorded as `joining` until it has linked with another.  Until then it accepts no state
+ *      from a limited node, so it has no changes or bodies but its own.  A join may have been abandoned, so nobody waits
+ *      for such a member for long (replicate/keeper_limited.c). */
 
 enum admission {
 	ADMISSION_BEGIN,

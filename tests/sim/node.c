@@ -244,7 +244,7 @@ static bool add_member(struct sim *sim, struct sim_node *from, struct sim_node *
 	op = (struct directory_op){ .kind = DIRECTORY_NODE_ADD, .name = view_str(guest->name), .id = guest->id, .other = from->id,
 				    .key = guest->key, .targets = &address, .n_targets = !guest->grants || !sim->o.large,
 				    .speaks = from->speaks == 1 ? 1 : guest->speaks,
-				    .grants = grants, .signer = node_signer(from) };
+				    .joining = true, .grants = grants, .signer = node_signer(from) };
 	for (unsigned i = 0; i < sim->o.users && guest->grants; i++)
 		if (sim_holds(sim, guest->index, i))
 			grants[op.n_grants++] = view_str(sim_users[i]);

@@ -165,6 +165,44 @@ static void a_server_becomes_thin_only_once_another_has_its_sealed_mail(struct s
 	sealed_finish(sim);
 }
 
+/* North stops when it has added a server to the directory.  That server never runs. */
+static void abandon_join(struct sim *sim)
+{
+	const unsigned members = directory_members(sim->nodes[NORTH].directory);
+
+	if (!sim_invite(sim, NORTH))
+		sim_broken(sim, "a server cannot be invited");
+	while (directory_members(sim->nodes[NORTH].directory) == members)
+		sim_run(sim, 1);
+	sim_stop(sim, NORTH);
+	if (sim->inviting || sim_nodes(sim) != members)
+		sim_broken(sim, "the join has not failed");
+}
+
+/* Only the laptop has the key that west has set before it was lost.  The servers decline that change, once no other
+ * server can have it. */
+static void a_member_that_has_never_linked_holds_up_no_laptop(struct sim *sim)
+{
+	const unsigned laptop = WEST + 1;
+
+	begin(sim);
+	if (!sim_invite_for(sim, NORTH, 1u << A))
+		sim_broken(sim, "the laptop cannot be invited");
+	while (sim->inviting)
+		sim_run(sim, 20);
+	sim_settle(sim);
+	sim_cut(sim, NODES(WEST, laptop), NODES(NORTH, SOUTH, EAST));
+	set_key(sim, WEST, 1);
+	play_create(sim, laptop, A, "Plans");
+	if (!sim_lose(sim, WEST))
+		sim_broken(sim, "west cannot be lost");
+	abandon_join(sim);
+	sim_heal(sim);
+	sim_settle(sim);
+	(void)play_mailbox(sim, NORTH, A, "Plans");
+	sealed_finish(sim);
+}
+
 #define SCENARIO(f) { #f, f, 2, 1, .thin = true, .sealed = true }
 
 const struct scenario sealed_scenarios[] = {
@@ -173,5 +211,6 @@ const struct scenario sealed_scenarios[] = {
 	SCENARIO(a_sealed_form_that_is_missing_replaces_nothing_after_seal_off),
 	SCENARIO(a_move_on_a_thin_node_that_has_merged_first_loses_nothing),
 	SCENARIO(a_server_becomes_thin_only_once_another_has_its_sealed_mail),
+	SCENARIO(a_member_that_has_never_linked_holds_up_no_laptop),
 	{ 0 },
 };

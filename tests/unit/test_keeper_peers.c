@@ -78,6 +78,11 @@ static bool awaits_lane(struct keeper_env *env, unsigned slot, uint32_t lane, bo
 	return lane == OUR ? !(env->links >> OTHER & 1) : lane != THEIR;
 }
 
+static bool misses_member(struct keeper_env *env, enum member_stage stage)
+{
+	return stage == MEMBER_JOINED && !(env->links >> OTHER & 1);
+}
+
 static void lane_lost(struct keeper_env *env, struct keeper *k)
 {
 	(void)k;
@@ -146,6 +151,7 @@ static int setup(void **state)
 				      .holds = holds,
 				      .trusts = trusts,
 				      .awaits_lane = awaits_lane,
+				      .misses_member = misses_member,
 				      .lane_lost = lane_lost,
 				      .send = send_message,
 				      .fetch = fetch,
