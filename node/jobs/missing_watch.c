@@ -26,8 +26,15 @@ struct watched {
 	size_t n_absent;       /* objects, at the last walk; SIZE_MAX: there was none */
 	struct oid_set denied; /* by all, at the last inquiry */
 	unsigned inquiries;    /* since n_absent changed, or a server was not linked */
+	bool has_asked_all;    /* in these inquiries, laptops too */
 	int64_t asked_ms;      /* monotonic */
 	uint8_t user[];
+};
+
+/* The objects of an account that are missing. */
+struct verdict {
+	struct oid_set missing;
+	enum missing_deniers deniers;
 };
 
 /* One batch of objects, and the members whose denials count.  The links' thread has it until `answered` is posted. */
@@ -38,6 +45,7 @@ struct inquiry {
 	uint64_t deniers[BATCH_MAX]; /* bits: indexes into `asked` */
 	struct node_id asked[PEERS_MAX];
 	unsigned n_asked;
+	bool asks_all; /* every member that may have the user */
 	sem_t answered;
 };
 
@@ -79,14 +87,19 @@ static bool choose_members(struct missing_watch *w, struct view user)
 	struct directory_node n;
 
 	q->n_asked = 0;
+	q->asks_all = true;
 	for (size_t i = 0; i < directory_count(w->directory, DIRECTORY_NODES); i++) {
 		if (!directory_node_at(w->directory, i, &n) || !is_other_member(w, &n) ||
 		    !directory_may_have(w->directory, &n.id, user))
 			continue;
 		if (is_linked(w, &n.id) && q->n_asked < PEERS_MAX)
 			q->asked[q->n_asked++] = n.id;
+		else if (n.joining) /* it has no mail of other nodes */
+			continue;
 		else if (directory_node_is_server(&n))
 			return false;
+		else
+			q->asks_all = false;
 	}
 	return true;
 }
@@ -153,20 +166,38 @@ static void ask_members(struct missing_watch *w, const struct unreadable_list *a
 	}
 }
 
-/* Adds to `missing` what was denied both now and at the last inquiry. */
-static void inquire(struct missing_watch *w, struct watched *a, const struct unreadable_list *absent,
-		    struct oid_set *missing)
+/* Adds to the verdict what was denied both now and at the last inquiry. */
+static void confirm(const struct watched *a, const struct unreadable_list *absent, const struct oid_set *denied,
+		    struct verdict *v)
+{
+	const size_t n_before = v->missing.n;
+	bool is_unanimous = a->has_asked_all;
+
+	for (const struct unreadable *u = absent->at; u && u < absent->at + absent->n; u++)
+		if (oid_set_find(denied, &u->object) && oid_set_find(&a->denied, &u->object))
+			(void)oid_set_add(&v->missing, &u->object, NULL);
+		else if (oid_set_find(&v->missing, &u->object))
+			is_unanimous = false;
+	if (is_unanimous)
+		v->deniers = DENIED_BY_ALL;
+	else if (v->missing.n > n_before)
+		v->deniers = DENIED_BY_SERVERS;
+}
+
+static void inquire(struct missing_watch *w, struct watched *a, const struct unreadable_list *absent, struct verdict *v)
 {
 	const int64_t now_ms = w->node->clock->steady_ms(w->node->clock);
 	struct oid_set denied;
 
+	if (w->inquiry.asks_all && !a->has_asked_all) /* the last laptop has come, and must deny twice too */
+		a->inquiries = 0;
+	a->has_asked_all = w->inquiry.asks_all;
 	if (a->inquiries >= INQUIRIES && now_ms - a->asked_ms < REASK_MS)
 		return;
 	oid_set_init(&denied, a->denied.secret);
 	ask_members(w, absent, &denied);
-	for (const struct unreadable *u = absent->at; u && u < absent->at + absent->n; u++)
-		if (a->inquiries > 0 && oid_set_find(&denied, &u->object) && oid_set_find(&a->denied, &u->object))
-			(void)oid_set_add(missing, &u->object, NULL);
+	if (a->inquiries > 0)
+		confirm(a, absent, &denied, v);
 	oid_set_finish(&a->denied);
 	a->denied = denied;
 	a->inquiries++;
@@ -205,7 +236,7 @@ static void drop_watched(struct missing_watch *w, uint64_t round)
 }
 
 /* Returns the account's line of the record, with its newline; empty if it has none.  (W4) */
-static struct view read_verdict(const struct missing_watch *w, struct view user, struct oid_set *missing)
+static struct view read_verdict(const struct missing_watch *w, struct view user, struct verdict *v)
 {
 	struct view rest = buf_view(&w->record);
 	struct missing_account a;
@@ -215,7 +246,8 @@ static struct view read_verdict(const struct missing_watch *w, struct view user,
 		if (!view_equal(a.user, user))
 			continue;
 		while (missing_next_id(&a.ids, &id))
-			(void)oid_set_add(missing, &id, NULL);
+			(void)oid_set_add(&v->missing, &id, NULL);
+		v->deniers = a.deniers;
 		return view_sub(line, 0, line.len - rest.len);
 	}
 	return VIEW_NONE;
@@ -244,7 +276,7 @@ static void log_missing(struct view user, const struct unreadable_list *missing)
 
 /* Reduces `absent` to what no member has. */
 static void judge(struct missing_watch *w, struct view user, bool may_ask, struct unreadable_list *absent,
-		  struct oid_set *missing)
+		  struct verdict *v)
 {
 	struct watched *a = watched_of(w, user);
 
@@ -253,8 +285,8 @@ static void judge(struct missing_watch *w, struct view user, bool may_ask, struc
 	if (absent->n != a->n_absent || !choose_members(w, user))
 		a->inquiries = 0;
 	else if (may_ask) /* (W1) */
-		inquire(w, a, absent, missing);
-	keep_missing(absent, missing);
+		inquire(w, a, absent, v);
+	keep_missing(absent, &v->missing);
 }
 
 static void log_failure(struct view user, const struct failure *why)
@@ -269,24 +301,25 @@ static void log_failure(struct view user, const struct failure *why)
 }
 
 /* Appends the account's new line to `record`. */
-static enum fail examine(struct missing_watch *w, struct view user, bool may_ask, struct oid_set *missing,
+static enum fail examine(struct missing_watch *w, struct view user, bool may_ask, struct verdict *v,
 			 struct buf *record, struct failure *why)
 {
 	struct objstore *store = w->node->store;
 	struct watched *a = watched_of(w, user);
 	const struct oid mark = partial_mark_of(store, user);
-	const bool had_verdict = missing->n > 0;
+	const bool had_verdict = v->missing.n > 0;
+	const bool has_source = missing_has_source(w->directory, &w->node->id, user);
 	struct unreadable_list absent;
 	enum fail f = unreadable_find(store, user, false, &absent, why);
 	const size_t n_absent = absent.n;
 
-	if (f == FAIL_NONE && missing_has_source(w->directory, &w->node->id, user))
-		judge(w, user, may_ask, &absent, missing);
+	if (f == FAIL_NONE && has_source)
+		judge(w, user, may_ask, &absent, v);
 	else if (f == FAIL_NONE && n_absent == 0 && a->n_absent == 0)
 		f = partial_complete(store, user, &mark, why); /* without a peer, no fetch does that */
 	if (f == FAIL_NONE) {
 		a->n_absent = n_absent;
-		missing_put(record, user, &absent);
+		missing_put(record, user, &absent, has_source ? v->deniers : DENIED_BY_ALL);
 		if (absent.n > 0 && !had_verdict)
 			log_missing(user, &absent);
 	}
@@ -297,22 +330,22 @@ static enum fail examine(struct missing_watch *w, struct view user, bool may_ask
 static void visit_user(struct missing_watch *w, struct view user, bool is_receiving, struct buf *record)
 {
 	enum fail f = FAIL_LATER;
-	struct oid_set missing;
+	struct verdict verdict = { .deniers = DENIED_BY_SERVERS };
 	struct failure why;
-	struct view verdict;
+	struct view line;
 
 	if (!account_is_stored(w->node->store, user))
 		return;
 	watched_of(w, user)->round = w->round;
-	oid_set_init(&missing, rng_u64(w->node->rng));
-	verdict = read_verdict(w, user, &missing);
-	if ((verdict.len > 0 || !is_receiving) && !periodic_is_stopping(w->job))
-		f = examine(w, user, !is_receiving, &missing, record, &why);
+	oid_set_init(&verdict.missing, rng_u64(w->node->rng));
+	line = read_verdict(w, user, &verdict);
+	if ((line.len > 0 || !is_receiving) && !periodic_is_stopping(w->job))
+		f = examine(w, user, !is_receiving, &verdict, record, &why);
 	if (f != FAIL_NONE)
-		buf_put(record, verdict);
+		buf_put(record, line);
 	if (f != FAIL_NONE && f != FAIL_LATER && f != FAIL_CONFLICT) /* these two are transient */
 		log_failure(user, &why);
-	oid_set_finish(&missing);
+	oid_set_finish(&verdict.missing);
 }
 
 /* The watch. ------------------------------------------------------------------------------------------------------- */

@@ -5,7 +5,8 @@
  *
  * (W1) Peers are asked only while no transfer runs, and about an account that has lacked as much for two rounds.
  * (W2) A body is missing once every other server, and every linked member that may have the user, has denied having it
- *      in two consecutive inquiries.  While a server is not linked, there is no new verdict.
+ *      in two consecutive inquiries.  While a server is not linked, there is no new verdict; a member that has
+ *      never linked does not count.  The verdict says whether the laptops were asked too.
  * (W3) A message that came in through a member that is not linked stays promised by that member.
  * (W4) A verdict stands until the body arrives, or the account no longer names it.
  *

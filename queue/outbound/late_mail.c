@@ -1,6 +1,7 @@
 /* queue/outbound/late_mail.c - returns mail that was accepted for a removed user (late_mail.h). */
 #include "queue/outbound/late_mail.h"
 
+#include "lib/base/clock_trust.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
@@ -11,6 +12,7 @@
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
 #include "mailbox/users/user_names.h"
+#include "objstore/oid_list.h"
 #include "queue/bounce.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/label_keys.h"
@@ -21,9 +23,13 @@
 
 #define KNOWN_S       86400                 /* how long a completed entry is kept, for (L2) */
 #define SENDERS_TABLE VIEW(".late-senders") /* (L4) a record for each message, named by its id */
+#define WAITS_TABLE   VIEW(".late-waits")   /* (L9) a record for each server that waits, named by its id */
+#define WAIT_S        (30 * 86400)          /* (L9) ours */
 #define TURN_MS       3000u                 /* (L2) for each holder that precedes this one; ours */
 #define POLL_MS       50u
 #define LINE_KEY      "line"
+#define SINCE_KEY     "since"
+#define AWAITED_KEY   "for"
 #define RETURN_PATH   VIEW("Return-Path: <")
 #define LATE_ANSWER   VIEW("5.1.1 the recipient's account was removed")
 
@@ -32,14 +38,21 @@ struct late_mail {
 	struct directory *directory;
 	struct source source;
 	struct home *home;
-	struct oid_set missing; /* (L8) */
+	struct oid_set missing;  /* (L8) */
+	struct oid_list found;   /* all messages … */
+	struct awaited {         /* … and those whose body or sender may still arrive (L9) */
+		struct oid blob;
+		uint64_t size;
+	} *awaited;
+	size_t n_awaited;
+	struct failure wait; /* of the last of these */
 	bool has_deleted_mail;
 	bool awaits_server; /* (L3) */
 	bool has_turn;      /* (L2) */
 	struct view user;
 	int64_t removed_s;
 	bool is_junk;                       /* the current message */
-	size_t n, n_returned, n_unreturned; /* messages */
+	size_t n_returned, n_unreturned; /* messages */
 };
 
 /* (L2) */
@@ -163,7 +176,7 @@ static enum bounce_reader find_reader(const struct late_mail *l, struct view sen
 }
 
 /* `sender` is empty if it is null or unknown. */
-static void note_unreturned(struct late_mail *l, const struct message *m, struct view sender, const char *reason)
+static void note_unreturned(struct late_mail *l, uint64_t size, struct view sender, const char *reason)
 {
 	struct log_line line;
 
@@ -171,7 +184,7 @@ static void note_unreturned(struct late_mail *l, const struct message *m, struct
 	log_begin(&line, LOG_WARN, "mail-of-removed-user");
 	log_view(&line, "user", l->user);
 	log_view(&line, "from", sender);
-	log_number(&line, "size", m->size);
+	log_number(&line, "size", size);
 	log_text(&line, "error", reason);
 	log_text(&line, "meaning", "a message for the removed user cannot be bounced, and is erased");
 	log_end(&line);
@@ -202,7 +215,7 @@ static enum fail bounce_text(struct late_mail *l, const struct message *m, struc
 		return FAIL_NONE;
 	reader = sender.len > 0 ? find_reader(l, sender) : READER_SENDER;
 	if (sender.len == 0 || reader == READER_NEXT_USER) {
-		note_unreturned(l, m, sender,
+		note_unreturned(l, m->size, sender,
 				sender.len ? "the bounce would reach the next user" : "its sender is null");
 		return FAIL_NONE;
 	}
@@ -307,18 +320,6 @@ static enum fail name_sender(struct late_mail *l, const struct message *m, struc
 	return f;
 }
 
-/* (L8) */
-static bool is_only_on_servers(const struct late_mail *l)
-{
-	struct directory_node n;
-
-	for (size_t i = 0; i < directory_count(l->directory, DIRECTORY_NODES); i++)
-		if (directory_node_at(l->directory, i, &n) && !directory_node_is_server(&n) &&
-		    directory_may_have(l->directory, &n.id, l->user))
-			return false;
-	return true;
-}
-
 struct loss_search {
 	const struct oid_set *missing;
 	bool is_lost;
@@ -334,13 +335,21 @@ static void note_lack(void *search, const struct oid *id, enum object_type type,
 		s->is_lost = true;
 }
 
-/* (L8) */
+/* True if every member has denied a part of the message (L8). */
 static bool is_lost(const struct late_mail *l, const struct message *m)
 {
 	struct loss_search s = { .missing = &l->missing };
 
 	(void)presence_of(&(struct presence_probe){ .store = l->host->store, .lacks = note_lack, .ctx = &s }, m);
 	return s.is_lost;
+}
+
+static enum fail note_awaited(struct late_mail *l, const struct message *m, const char *reason)
+{
+	l->awaited = mem_grow(l->awaited, l->n_awaited + 1, sizeof(l->awaited[0]));
+	l->awaited[l->n_awaited++] = (struct awaited){ m->blob, m->size };
+	(void)fail_with(&l->wait, FAIL_LATER, "%s", reason);
+	return FAIL_NONE;
 }
 
 static enum fail return_message(struct late_mail *l, const struct message *m, struct failure *why)
@@ -352,13 +361,15 @@ static enum fail return_message(struct late_mail *l, const struct message *m, st
 	f = message_is_sealed(m) ? read_sender_line(l, m, &bytes, why)
 				 : content_read(&l->source, message_stored(m), &bytes, why);
 	if (f == FAIL_LOCKED || f == FAIL_CORRUPT) {
-		note_unreturned(l, m, VIEW_NONE, why->text);
+		note_unreturned(l, m->size, VIEW_NONE, why->text);
 		f = FAIL_NONE;
 	} else if (f == FAIL_NOTFOUND && is_lost(l, m)) {
-		note_unreturned(l, m, VIEW_NONE, "no node has its content");
+		note_unreturned(l, m->size, VIEW_NONE, "no node has its content");
 		f = FAIL_NONE;
 	} else if (f == FAIL_NOTFOUND) {
-		f = fail_with(why, FAIL_LATER, "a message that is to be returned to its sender has not arrived yet");
+		f = note_awaited(l, m, "a message that is to be returned to its sender has not arrived yet");
+	} else if (f == FAIL_LATER) {
+		f = note_awaited(l, m, why->text);
 	} else if (f == FAIL_NONE) {
 		f = bounce_text(l, m, buf_view(&bytes), why);
 	}
@@ -374,7 +385,7 @@ static bool is_late(const struct late_mail *l, const struct message *m)
 
 static enum fail check_message(struct late_mail *l, const struct message *m, struct failure *why)
 {
-	l->n++;
+	oid_list_add(&l->found, &m->blob);
 	if (!is_late(l, m))
 		return FAIL_NONE;
 	if (!directory_is_limited(l->directory, identity_id(l->host->identity)))
@@ -407,7 +418,7 @@ static enum fail check_mailbox(struct late_mail *l, struct mailbox *mailbox, str
 	return f;
 }
 
-/* Reporting. ------------------------------------------------------------------------------------------------------- */
+/* Waiting (L9). ---------------------------------------------------------------------------------------------------- */
 
 static void put_number(struct buf *edits, const char *key, int64_t n)
 {
@@ -416,6 +427,95 @@ static void put_number(struct buf *edits, const char *key, int64_t n)
 	(void)snprintf(text, sizeof(text), "%lld", (long long)n);
 	table_put_edit(edits, '+', key, view_str(text));
 }
+
+static struct oid_hex hash_awaited(const struct late_mail *l)
+{
+	struct oid_hex sum;
+	struct buf ids;
+
+	buf_init(&ids, SIZE_MAX);
+	for (size_t i = 0; i < l->n_awaited; i++)
+		buf_put(&ids, view_of(l->awaited[i].blob.at, OID_LEN));
+	sum = hash_with_user(l, buf_view(&ids));
+	buf_finish(&ids);
+	return sum;
+}
+
+/* *since_s: when this node began to wait for just these messages; 0: it has not recorded that. */
+static enum fail read_wait(struct late_mail *l, uint64_t *since_s, struct failure *why)
+{
+	const struct node_hex me = node_hex(identity_id(l->host->identity));
+	struct record *r = NULL;
+	const enum fail f = home_read_record(l->home, &l->source, WAITS_TABLE, view_str(me.s), &r, why);
+
+	*since_s = 0;
+	if (f == FAIL_NONE && view_equal(record_value(r, AWAITED_KEY), view_str(hash_awaited(l).s)))
+		(void)view_decimal(record_value(r, SINCE_KEY), INT64_MAX / 2, since_s);
+	record_unref(&r);
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+static enum fail record_wait(const struct late_mail *l, struct failure *why)
+{
+	const struct node_hex me = node_hex(identity_id(l->host->identity));
+	struct buf edits;
+	enum fail f;
+
+	buf_init(&edits, RECORD_LEN_MAX);
+	table_put_edit(&edits, '+', AWAITED_KEY, view_str(hash_awaited(l).s));
+	put_number(&edits, SINCE_KEY, clock_unix_s(clock_trust_for_stamps(l->host->trust)));
+	f = account_io_change(&(struct sender_node){ .host = l->host }, l->user, WAITS_TABLE, view_str(me.s),
+			      buf_view(&edits), VIEW_NONE, why);
+	buf_finish(&edits);
+	return f;
+}
+
+static void give_up_awaited(struct late_mail *l)
+{
+	for (size_t i = 0; i < l->n_awaited; i++)
+		note_unreturned(l, l->awaited[i].size, VIEW_NONE, "its content or sender has not arrived in 30 days");
+	l->n_awaited = 0;
+}
+
+/* Removes the messages that are not awaited, or the first PURGE_MAX of them.  The purge of the account erases them, so
+ * this one needs no record. */
+static enum fail remove_settled(const struct late_mail *l, struct failure *why)
+{
+	struct op *op = op_create(OP_PURGE);
+	struct oid_set skipped;
+	unsigned came;
+
+	oid_set_init(&skipped, rng_u64(l->host->rng));
+	for (size_t i = 0; i < l->n_awaited; i++)
+		(void)oid_set_add(&skipped, &l->awaited[i].blob, NULL);
+	op->if_unchanged = true; /* a merge may have brought a late copy of one of them */
+	op->unchanged_since = home_modseq(l->home);
+	op->blobs = arena_alloc(&op->arena, PURGE_MAX * sizeof(op->blobs[0]));
+	for (size_t i = 0; i < l->found.n && op->n_blobs < PURGE_MAX; i++) {
+		bool is_new;
+
+		(void)oid_set_add(&skipped, &l->found.at[i], &is_new);
+		if (is_new)
+			op->blobs[op->n_blobs++] = l->found.at[i];
+	}
+	oid_set_finish(&skipped);
+	if (op->n_blobs > 0) /* without any, the op would purge all mail */
+		return l->host->change_home(l->host, l->user, op, &came, why);
+	op_unref(&op);
+	return FAIL_NONE;
+}
+
+/* Returns FAIL_LATER, with the reason for the wait, unless a change fails. */
+static enum fail go_on_waiting(const struct late_mail *l, uint64_t since_s, struct failure *why)
+{
+	enum fail f = remove_settled(l, why);
+
+	if (f == FAIL_NONE && since_s == 0)
+		f = record_wait(l, why);
+	return f == FAIL_NONE ? fail_with(why, FAIL_LATER, "%s", l->wait.text) : f;
+}
+
+/* Reporting. ------------------------------------------------------------------------------------------------------- */
 
 /* (L5) No count of 0 is written, so that a later purge does not hide an earlier count. */
 static enum fail record_late(const struct late_mail *l, struct failure *why)
@@ -444,7 +544,7 @@ static void log_late(const struct late_mail *l)
 	log_view(&line, "user", l->user);
 	log_number(&line, "returned", l->n_returned);
 	log_number(&line, "unreturned", l->n_unreturned);
-	log_number(&line, "erased", l->n - l->n_returned - l->n_unreturned);
+	log_number(&line, "erased", l->found.n - l->n_awaited - l->n_returned - l->n_unreturned);
 	log_text(
 		&line, "meaning",
 		"a node stored mail before it learned of the removal; what was delivered after the removal is returned "
@@ -456,11 +556,11 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 {
 	struct late_mail l = { .host = host, .directory = host->directory(host), .user = user, .removed_s = removed_s };
 	struct mailbox *mailbox;
+	uint64_t since_s = 0;
 	enum fail f = account_io_load(host, user, &l.source, &l.home, why);
 
 	oid_set_init(&l.missing, 0); /* no sender can choose which bodies are lost */
-	if (is_only_on_servers(&l))
-		missing_collect(host, user, &l.missing);
+	missing_collect(host, user, &l.missing);
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(l.home, ONLY_MAIL); i++) {
 		f = home_mailbox(l.home, &l.source, i, &mailbox, why);
 		if (f == FAIL_NONE)
@@ -468,13 +568,21 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	}
 	if (f == FAIL_NONE && l.awaits_server)
 		f = fail_with(why, FAIL_LATER, "a server has yet to return mail that arrived after the user's removal");
+	if (f == FAIL_NONE && l.n_awaited > 0)
+		f = read_wait(&l, &since_s, why);
+	if (since_s > 0 && clock_trust_for_age(host->trust, WAIT_S) >= (int64_t)since_s + WAIT_S)
+		give_up_awaited(&l);
 	if (f == FAIL_NONE && l.n_returned + l.n_unreturned > 0)
 		f = record_late(&l, why);
-	if (f == FAIL_NONE && l.n > 0)
+	if (f == FAIL_NONE && l.found.n > l.n_awaited)
 		log_late(&l);
+	if (f == FAIL_NONE && l.n_awaited > 0)
+		f = go_on_waiting(&l, since_s, why);
 	if (f == FAIL_NONE)
-		*n = l.n + (l.has_deleted_mail || home_collections_version(l.home) != 0 ||
-			    home_table_id(l.home, DELETED_TABLE, &(struct oid){ 0 }));
+		*n = l.found.n + (l.has_deleted_mail || home_collections_version(l.home) != 0 ||
+				  home_table_id(l.home, DELETED_TABLE, &(struct oid){ 0 }));
+	mem_free(l.awaited);
+	oid_list_finish(&l.found);
 	oid_set_finish(&l.missing);
 	home_unref(&l.home);
 	directory_unref(&l.directory);

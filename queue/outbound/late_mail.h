@@ -13,9 +13,10 @@
  *      has read or moved it.
  * (L7) The bounce quotes the whole message, or a stand-in if the message is sealed, is Junk, is dated before the
  *      removal, or is from an address that has changed hands too.
- * (L8) A body that no node has (replicate/cluster/missing.h) is not waited for.  Its only holder may be lost, or may
- *      have erased it while another node, which still lacked it, copied the message.  The wait goes on while a laptop
- *      may have the user, because a body counts as missing without the answer of a laptop that is offline. */
+ * (L8) A body that every member has denied (replicate/cluster/missing.h) is not waited for.  Its only holder may be
+ *      lost, or may have erased it while another node, which still lacked it, copied the message.
+ * (L9) A message whose body or sender may still arrive holds up only itself: the others are bounced, and removed from
+ *      the account.  Once a server has waited 30 days for the same messages, they count as not bounced. */
 #ifndef QUEUE_OUTBOUND_LATE_MAIL_H
 #define QUEUE_OUTBOUND_LATE_MAIL_H
 

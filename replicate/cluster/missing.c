@@ -45,11 +45,11 @@ enum fail missing_write(const char *data, struct view text, struct failure *why)
 	return f;
 }
 
-void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing)
+void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing, enum missing_deniers deniers)
 {
 	if (missing->n == 0)
 		return;
-	buf_printf(text, "%zu ", unreadable_count_messages(missing));
+	buf_printf(text, "%zu%s ", unreadable_count_messages(missing), deniers == DENIED_BY_ALL ? "!" : "");
 	for (size_t i = 0; i < missing->n; i++)
 		buf_puts(text, oid_hex(&missing->at[i].object).s);
 	buf_putc(text, ' ');
@@ -60,8 +60,11 @@ void missing_put(struct buf *text, struct view user, const struct unreadable_lis
 bool missing_next(struct view *text, struct missing_account *out)
 {
 	struct view line = view_cut(text, '\n');
-	const struct view messages = view_cut(&line, ' ');
+	struct view messages = view_cut(&line, ' ');
+	const bool is_marked = messages.len > 0 && messages.at[messages.len - 1] == '!';
 
+	messages.len -= is_marked;
+	out->deniers = is_marked ? DENIED_BY_ALL : DENIED_BY_SERVERS;
 	out->ids = view_cut(&line, ' ');
 	out->user = line;
 	return line.len > 0 && line.len <= USER_NAME_MAX && view_decimal(messages, UINT64_MAX, &out->messages);
@@ -83,7 +86,7 @@ void missing_collect(const struct node_host *host, struct view user, struct oid_
 
 	missing_read(host->data, &record);
 	for (struct view rest = buf_view(&record); missing_next(&rest, &a);)
-		while (view_equal(a.user, user) && missing_next_id(&a.ids, &id))
+		while (a.deniers == DENIED_BY_ALL && view_equal(a.user, user) && missing_next_id(&a.ids, &id))
 			(void)oid_set_add(out, &id, NULL);
 	buf_finish(&record);
 }

@@ -3,10 +3,11 @@
  * node/jobs/missing_watch.h writes it.  `status`, `fsck` and purges read it, also after a restart and on a stopped
  * node.  It exists only while mail is missing, and has a line for each such account:
  *
- *     MESSAGES IDS USER
+ *     MESSAGES[!] IDS USER
  *
- * IDS are the objects that no node has, 40 digits each, without separators.  The record may be some seconds old, so an
- * object counts only while it is absent and its account is incomplete. */
+ * IDS are the objects that no node has, 40 digits each, without separators.  The "!" says that every member that may
+ * have the user was asked, laptops too.  The record may be some seconds old, so an object counts only while it is absent
+ * and its account is incomplete. */
 #ifndef REPLICATE_CLUSTER_MISSING_H
 #define REPLICATE_CLUSTER_MISSING_H
 
@@ -16,9 +17,16 @@
 
 struct node_host;
 
+/* Who has denied having the objects. */
+enum missing_deniers {
+	DENIED_BY_SERVERS, /* a laptop that was offline may have them */
+	DENIED_BY_ALL,
+};
+
 struct missing_account {
 	struct view user;
 	uint64_t messages;
+	enum missing_deniers deniers;
 	struct view ids; /* for missing_next_id */
 };
 
@@ -29,12 +37,13 @@ void missing_read(const char *data, struct buf *out);
 enum fail missing_write(const char *data, struct view text, struct failure *why);
 
 /* Appends an account's line, unless the list is empty. */
-void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing);
+void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing,
+		 enum missing_deniers deniers);
 /* These cut an item off the front.  False: none is left, or it is malformed. */
 bool missing_next(struct view *text, struct missing_account *out);
 bool missing_next_id(struct view *ids, struct oid *out);
 
-/* Adds to `out` the user's objects that no node has, according to the node's record.  Blocks. */
+/* Adds to `out` the user's objects that all members have denied, according to the node's record.  Blocks. */
 void missing_collect(const struct node_host *host, struct view user, struct oid_set *out);
 /* True if the account still lacks one of these objects.  Blocks. */
 bool missing_is_current(struct objstore *s, const struct missing_account *a);

@@ -70,6 +70,7 @@ struct purged_user {
 	int64_t fetch_ms;        /* … or is still sending it: between checks for the end of that; 0: it is not */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
 	struct oid searched_for; /* … and the purge record then */
+	struct oid erased_up_to; /* the state whose history was erased while late mail was awaited */
 	char name[];             /* NUL-terminated */
 };
 
@@ -286,6 +287,17 @@ static void log_purge(const struct purge_check *c, const char *event, const char
 	log_end(&l);
 }
 
+/* While a late message is awaited, erases all that the account no longer has.  A failure is retried with the purge. */
+static void erase_meanwhile(const struct purge_check *c)
+{
+	struct failure unused;
+	struct oid head;
+
+	if (objstore_ref(c->purging->node.host->store, c->ref, &head) && !oid_equal(&head, &c->user->erased_up_to) &&
+	    erase(c, &(size_t){ 0 }, &unused) == FAIL_NONE)
+		c->user->erased_up_to = head;
+}
+
 /* *n: the messages that a whole account has gained since its purge.  Does nothing for a purge of some messages. */
 static enum fail return_late_mail(const struct purge_check *c, size_t *n, struct failure *why)
 {
@@ -294,12 +306,16 @@ static enum fail return_late_mail(const struct purge_check *c, size_t *n, struct
 	/* The purge may be that of an earlier user of this key. */
 	const int64_t retired_s = user_retired_at(d, c->name),
 		      removed_s = retired_s > c->purge.created ? retired_s : c->purge.created;
+	enum fail f;
 
 	directory_unref(&d);
 	*n = 0;
 	if (c->purge.n_blobs > 0 || c->has_user)
 		return FAIL_NONE;
-	return node->return_late_mail(node->host, c->name, removed_s, n, why);
+	f = node->return_late_mail(node->host, c->name, removed_s, n, why);
+	if (f == FAIL_LATER)
+		erase_meanwhile(c);
+	return f;
 }
 
 static enum fail do_purge(struct purge_check *c, struct failure *why)
@@ -343,7 +359,7 @@ static void note_open(const struct purge_check *c)
 }
 
 /* True if a member that may have the mail has not done the purge yet.  `only_holders`: a server that replicates the
- * account. */
+ * account, and has ever linked. */
 static bool is_open(const struct purge_check *c, bool only_holders)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
@@ -354,7 +370,7 @@ static bool is_open(const struct purge_check *c, bool only_holders)
 
 		open = directory_node_at(d, i, &n) && !n.left && directory_may_have(d, &n.id, c->name) &&
 		       !purge_is_done_by(c->record, &n.id) &&
-		       !(only_holders && (n.n_grants > 0 || placement_excludes(d, &n.id, c->name)));
+		       !(only_holders && (n.n_grants > 0 || n.joining || placement_excludes(d, &n.id, c->name)));
 	}
 	directory_unref(&d);
 	return open;

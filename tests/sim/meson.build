@@ -29,6 +29,7 @@ pinned = [
   ['--reused', '255', 'deleted mail that reaches a purged account is erased'],
   ['--reused', '40292', 'a first state is announced if its user was added on two nodes'],
   ['--reused', '9400205', 'mail of a laptop that links late is bounced'],
+  ['--reused', '9880106', 'a copy of late mail that is erased everywhere holds up no purge'],
   ['--rollbacks', '372', 'an image has a refused change, whose UID is not given again'],
   ['--rollbacks', '1100033', 'a peer has a delivery of two messages, and is rolled back before its ACK arrives'],
   ['--sealed', '3021', 'peers whose states wait do not keep a server from being fetched'],
