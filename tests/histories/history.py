@@ -8,6 +8,7 @@ so that no node can answer with the bytes of another.
 import concurrent.futures
 import contextlib
 import dataclasses
+import itertools
 import math
 import pathlib
 import random
@@ -18,6 +19,7 @@ from mail_clients import CUT_OFF, WAYS, Clients, require, session
 from nodes import until
 from nodeset import NodeSet
 from promises import Broken, Copies, Ledger
+from support.clock_offset import Later
 
 USERS = ("ada@example.org", "bob@example.org")
 REUSED = "temp@example.org"  # an address that passes from one person to the next
@@ -42,6 +44,7 @@ class Image:
     member: object
     path: pathlib.Path
     holds: tuple     # Ledger.held_by
+    places: set      # Ledger.places_at
     generation: int  # of REUSED
 
 
@@ -54,8 +57,9 @@ def random_plan(seed):
 
 
 class History:
-    def __init__(self, nodes, seed, largest, say):
-        self.nodes, self.rng, self.largest, self.say = nodes, random.Random(seed), largest, say
+    def __init__(self, nodes, later, seed, largest, say):
+        self.nodes, self.later, self.rng, self.largest, self.say = nodes, later, random.Random(seed), largest, say
+        self.born = dict.fromkeys(nodes.users, self.now())  # {user: a time by which the account existed}
         self.ledger = Ledger()
         self.clients = Clients(nodes, self.ledger)
         self.images = []
@@ -63,6 +67,22 @@ class History:
         self.unsent = []     # Letters without an acknowledgement, which their senders try again
         self.generation = 0
         self.removal = None  # Copies of the last removal of REUSED
+
+    # Time.
+
+    def now(self):
+        return time.time() + self.later.ahead_s
+
+    def above_floor(self, image, later_s=0):
+        """Returns the places that a node could assign again, if it started from the image so much later."""
+        ages_s = {user: self.now() + later_s - born - 1 for user, born in self.born.items()}  # a node counts whole seconds
+        return self.ledger.above_floor(image.places, ages_s)
+
+    def outrun_uids(self, image):
+        """Advances all clocks until the floor is above every UID that a rollback to the image undoes."""
+        seconds = next(seconds for seconds in itertools.count() if not self.above_floor(image, seconds))
+        self.say(f"  {seconds} s pass")
+        self.later.go_on(seconds)
 
     # Clients.
 
@@ -147,9 +167,9 @@ class History:
             member.start()
 
     def take_image(self, member):
-        holds = self.ledger.held_by(member.name)
+        holds, places = self.ledger.held_by(member.name), self.ledger.places_at(member.name)
         path = self.nodes.take_image(member, f"image-{self.rng.getrandbits(32):08x}")
-        self.images.append(Image(member, path, holds, self.generation))
+        self.images.append(Image(member, path, holds, places, self.generation))
         self.say(f"  {path.name} of {member.name}")
 
     def image(self):
@@ -170,6 +190,9 @@ class History:
         self.say(f"  {member.name} to {image.path.name}, {'in place' if in_place else 'as a copy'}{', alone' * is_alone}")
         self.burst(lambda: self.kill(member))
         self.nodes.roll_back(member, image.path, in_place)
+        if self.rng.random() < 0.7:
+            self.outrun_uids(image)
+        self.ledger.unprotected |= self.above_floor(image)
         self.ledger.lose(member.name, image.holds)
         if image.generation != self.generation:
             self.removal.lose(member.name)
@@ -257,6 +280,7 @@ class History:
         self.removal = Copies({here.name})
         until("the address is free", lambda: here.cli("user", "add", REUSED, "--password-stdin", check=False,
                                                      given=self.nodes.users[REUSED] + "\n").returncode == 0, PATIENCE_S)
+        self.born[REUSED] = self.now()
         self.clients.send(here, self.new_letter(self.rng, REUSED), "lmtp")
         self.settle()
 
@@ -311,6 +335,7 @@ class History:
         done = self.read.setdefault(member.name, set())
         places, read = self.survey(member, lambda place: place not in done)
         done.update(read)
+        self.ledger.check_retired(member.name, places)
         if unread := set(places) - done:
             raise Broken(f"{member.name} was in step, but cannot return {[self.ledger.letter_at(p) or p for p in unread]}")
         return {self.ledger.letter_at(place) for place in places}
@@ -348,7 +373,8 @@ class History:
 
 def run(seed, count, has_laptop, steps, largest=40 * MB, say=print):
     """Runs one history, and returns its ledger.  After a failure, the directories of its nodes stay."""
-    with NodeSet(count, dict.fromkeys((*USERS, REUSED), "secret"), USERS if has_laptop else ()) as nodes:
-        history = History(nodes, seed, largest, say)
+    users = dict.fromkeys((*USERS, REUSED), "secret")
+    with Later() as later, NodeSet(count, users, USERS if has_laptop else (), later.env) as nodes:
+        history = History(nodes, later, seed, largest, say)
         history.run(steps)
         return history.ledger

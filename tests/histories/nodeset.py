@@ -19,17 +19,17 @@ def copy(*paths):
 
 
 class NodeSet(Cluster):
-    def __init__(self, count, users, laptop_users):
+    def __init__(self, count, users, laptop_users, serve_env):
         """`count` servers, and a laptop if it has users."""
-        self.users, self.numbers = users, itertools.count(1)
+        self.users, self.numbers, self.serve_env = users, itertools.count(1), serve_env
         super().__init__(*range(count), make=lambda _: self.make_member())
         if laptop_users:
-            self.members.append(Member("laptop", users={user: users[user] for user in laptop_users}))
+            self.members.append(Member("laptop", users={user: users[user] for user in laptop_users}, serve_env=serve_env))
             self.members[-1].grants = laptop_users
         self.log_from = {}  # {name: where its log stood when all nodes were last in step}
 
     def make_member(self):
-        member = Member(f"node{next(self.numbers)}")
+        member = Member(f"node{next(self.numbers)}", serve_env=self.serve_env)
         member.users = self.users  # shared: a password may change
         return member
 

@@ -1,15 +1,19 @@
 """What the nodes of a history have promised, and the verdict on what they show.  It knows only what clients and logs told it.
 
-An acknowledged message may be missing for one reason only: every disk that was promised to hold it has been destroyed or
-rolled back.  An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was
-logged as late or alone, or if that node is the only server.  The product's notice of lost mail may list only
-such messages.
+Two of the four limits (docs/internals/merge.md) can arise here, and the ledger derives both from the events:
+
+L1  An acknowledged message may be missing if every disk that was promised to hold it has been destroyed or rolled back.
+    An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was logged as
+    late or alone, or if that node is the only server.  The product's notice of lost mail may list only such messages.
+L2  A UID may be assigned again if a rollback has undone it before the floor had passed it.  If both messages are still
+    on some disk with that UID, the merge must take it from both.
 """
 
 import base64
 import dataclasses
 import email.utils
 import hashlib
+import math
 import random
 import re
 import threading
@@ -23,6 +27,11 @@ TRACE_MAX = 4096  # bytes of header fields that a node may put in front of a mes
 
 class Broken(AssertionError):
     """A promise was broken."""
+
+
+def floor(age_s):
+    """Returns the least UID that a node assigns if it starts when the account is that old (merge.md, "The floor")."""
+    return 1.5 * max(age_s, 0) + 16190 * math.sqrt(max(age_s, 0))
 
 
 @dataclasses.dataclass(eq=False)
@@ -98,6 +107,8 @@ class Ledger:
         self.letters = {}   # {subject: Letter}
         self.former = set()  # Letters of users that were removed with their mail
         self.named = {}     # {(user, mailbox, UIDVALIDITY, UID): {"size" or "letter": (value, the node that showed it)}}
+        self.shown_by = {}  # {such a place: {size: the nodes that have shown it from their present disks}}
+        self.unprotected = set()  # places that a rollback has undone before the floor had passed them
         self.lost = {}      # {Letter: its attempts when the last disk that may have held it alone was lost}
         self.acknowledged = self.late = self.excused = 0
 
@@ -124,6 +135,9 @@ class Ledger:
 
     def lose(self, node, kept=((), ())):
         """The node's disk is destroyed, or replaced by an image that holds `kept`."""
+        for nodes_by_size in self.shown_by.values():
+            for nodes in nodes_by_size.values():
+                nodes.discard(node)
         for letter in self.letters.values():
             was_there = letter.has_copies() if letter.copies else node in letter.sent_to
             if letter.copies and letter not in kept[0]:
@@ -134,6 +148,24 @@ class Ledger:
                 letter.deletion.lose(node)
             if was_there and not letter.has_copies() and letter not in self.former:
                 self.lost[letter] = letter.attempts
+
+    def places_at(self, node):
+        """Returns the places that an image of the node's disk is sure to know, for `above_floor`."""
+        with self.lock:
+            return {place for place, by_size in self.shown_by.items() if any(node in nodes for nodes in by_size.values())}
+
+    def above_floor(self, kept, ages_s):
+        """Returns the places that are not among `kept`, and not below the floor.  `ages_s` is {user: the account's age}."""
+        return {place for place in self.shown_by.keys() - kept if place[3] >= floor(ages_s[place[0]])}
+
+    def reused(self):
+        return [place for place, nodes_by_size in self.shown_by.items() if len(nodes_by_size) > 1]
+
+    def limits(self):
+        """Returns, in words, the limits within which the history was."""
+        reused = len(self.reused())
+        return ([f"L1, {self.excused} messages lost all promised copies"] * bool(self.excused) +
+                [f"L2, {reused} UIDs were assigned again"] * bool(reused))
 
     def remove_user(self, user):
         for letter in self.letters.values():
@@ -146,11 +178,25 @@ class Ledger:
     def note_uid(self, node, place, **values):
         """`place` is (user, mailbox, UIDVALIDITY, UID).  Its size, and its letter, must be what they always were."""
         with self.lock:
+            known = self.named.setdefault(place, {})
+            if "size" in values:
+                self.shown_by.setdefault(place, {}).setdefault(values["size"], set()).add(node)
+            if place in self.unprotected and len(self.shown_by[place]) > 1:
+                if "size" not in values:  # another node may have shown the other message meanwhile
+                    return
+                if known["size"][0] != values["size"]:
+                    known.clear()
             for kind, value in values.items():
-                first, shown_by = self.named.setdefault(place, {}).setdefault(kind, (value, node))
+                first, shown_by = known.setdefault(kind, (value, node))
                 if first != value:
                     raise Broken(f"a UID names two messages: {place} had the {kind} {first} at {shown_by}, "
                                  f"and has {value} at {node}")
+
+    def check_retired(self, node, places):
+        """The node has merged all that is left, and lists `places`."""
+        for place in set(places).intersection(self.reused()):
+            if sum(map(bool, self.shown_by[place].values())) > 1:
+                raise Broken(f"{node} has not retired {place}, which named two messages: {self.shown_by[place]}")
 
     def letter_at(self, place):
         return self.named.get(place, {}).get("letter", (None,))[0]

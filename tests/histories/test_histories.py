@@ -3,7 +3,7 @@
 import unittest
 
 import history
-from promises import Broken, Ledger
+from promises import Broken, Ledger, floor
 
 LARGEST = 10 * history.MB  # beyond what one step between nodes carries
 
@@ -21,6 +21,39 @@ class Histories(unittest.TestCase):
 
     def test_three_nodes_outlive_a_partition_a_reused_address_and_a_drain(self):
         self.keeps_its_promises(3, 3, "partition meet reuse drain")
+
+
+class ReusedUids(unittest.TestCase):
+    """North has shown a UID just above the floor of an account of 100 s, and is rolled back to before that."""
+
+    PLACE = ("ada@example.org", "INBOX", 1, int(floor(101)))
+
+    def roll_back(self, age_s, *witnesses):
+        ledger = Ledger()
+        kept = ledger.places_at("north")
+        for node in "north", *witnesses:
+            ledger.note_uid(node, self.PLACE, size=1000)
+        ledger.lose("north")
+        ledger.unprotected |= ledger.above_floor(kept, {"ada@example.org": age_s})
+        return ledger
+
+    def test_a_uid_that_the_floor_has_passed_is_never_assigned_again(self):
+        with self.assertRaisesRegex(Broken, "names two messages"):
+            self.roll_back(102).note_uid("north", self.PLACE, size=2000)
+
+    def test_another_may_be_and_the_merge_must_retire_it(self):
+        ledger = self.roll_back(100, "south")
+        ledger.note_uid("north", self.PLACE, size=2000)
+        self.assertEqual(ledger.limits(), ["L2, 1 UIDs were assigned again"])
+        ledger.check_retired("north", [])
+        with self.assertRaisesRegex(Broken, "has not retired"):
+            ledger.check_retired("north", [self.PLACE])
+
+    def test_it_stays_if_no_node_is_left_that_had_the_first_message(self):
+        ledger = self.roll_back(100)
+        ledger.note_uid("north", self.PLACE, size=2000)
+        ledger.check_retired("north", [self.PLACE])
+        self.assertEqual(ledger.reused(), [self.PLACE])
 
 
 class LossNotices(unittest.TestCase):
