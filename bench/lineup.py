@@ -8,7 +8,7 @@ import dovecot24
 import inbound
 import servers
 from cyrus import Cyrus
-from results import FIRST, POSTHORN, Results
+from results import POSTHORN, Results
 
 COLUMNS = {  # by the name on the command line, in the order of measurement
     "dovecot": "Dovecot 2.3",
@@ -16,10 +16,9 @@ COLUMNS = {  # by the name on the command line, in the order of measurement
     "dovecot-fts": "Dovecot 2.3, Xapian",
     "cyrus": "Cyrus",
     "postfix": "Postfix",
-    "first-release": FIRST,
     "posthorn": POSTHORN,
 }
-OPTIONAL = ("dovecot-2.4", "dovecot-fts", "first-release")
+OPTIONAL = ("dovecot-2.4", "dovecot-fts")
 
 Server = servers.Posthorn | servers.Dovecot | servers.Postfix | Cyrus
 
@@ -39,8 +38,6 @@ class Lineup(contextlib.ExitStack):
     def construct(self, name: str, variant: str, folder: pathlib.Path) -> Server:
         if name == "posthorn":
             return servers.Posthorn(name, folder, inbound.POSTHORN_SETTINGS if variant == "inbound" else "")
-        if name == "first-release":
-            return servers.FirstRelease(name, folder)
         if name == "postfix":
             return (inbound.PostfixStack if variant == "inbound" else servers.Postfix)(name, folder)
         if name == "cyrus":

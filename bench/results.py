@@ -17,7 +17,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 POSTHORN = "Posthorn"
-FIRST = "First release"
 MINIMAL = "Minimal server"
 
 
@@ -27,7 +26,7 @@ class Timeout(Exception):
 
 @dataclass
 class Figure:
-    """One line of a table. `values` and `failures` are keyed by server; all but POSTHORN, FIRST and MINIMAL are peers."""
+    """One line of a table. `values` and `failures` are keyed by server; all but POSTHORN and MINIMAL are peers."""
 
     title: str
     unit: str
@@ -47,7 +46,7 @@ class Figure:
         return ours / theirs if self.more_is_better else theirs / ours
 
     def best_peer(self) -> str | None:
-        peers = [server for server in self.values if server not in (POSTHORN, FIRST, MINIMAL)]
+        peers = [server for server in self.values if server not in (POSTHORN, MINIMAL)]
         return (max if self.more_is_better else min)(peers, key=self.values.get, default=None)
 
     def ratio(self) -> float | None:

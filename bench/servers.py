@@ -21,7 +21,6 @@ import usage
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
 import node  # noqa: E402
 from support import dovecot  # noqa: E402
-from support.old_releases import FIRST_RELEASE, older_program  # noqa: E402
 
 DOMAIN = "bench.example"
 PASSWORD = "secret"
@@ -333,17 +332,6 @@ class Posthorn(Server):
 
     def config_text(self):
         return self.node.conf.read_text()
-
-
-class FirstRelease(Posthorn):
-    """Posthorn as it was then: it sends no mail."""
-
-    def __init__(self, name, folder):
-        self.name = name
-        self.node = node.Node(domain=DOMAIN, folder=folder, posthorn=older_program(FIRST_RELEASE, optimized=True))
-        self.where = {kind: f"127.0.0.1:{self.node.port[kind]}" for kind in ("imap", "imaps", "lmtp")}
-        self.node.init()
-        self.node.cli("domain", "add", DOMAIN)
 
 
 class Postfix(Server):

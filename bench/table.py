@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 
-from results import FIRST, MINIMAL, POSTHORN, Figure, Results
+from results import MINIMAL, POSTHORN, Figure, Results
 
 Table = list[list[str]]  # the first row is the header
 
@@ -32,10 +32,6 @@ def share(figure: Figure) -> str:
     return figure.failures.get(MINIMAL, "")
 
 
-def first_release(figure: Figure) -> str:
-    return times(figure.ratio_to(FIRST)) or quantity(figure, FIRST)
-
-
 def aim(figure: Figure) -> str:
     if figure.aim_value:
         return f"{figure.aim_value:g} {figure.unit}".strip()
@@ -50,11 +46,11 @@ def verdict(figure: Figure) -> str:
 
 def tabulate(figures: Sequence[Figure], omitted: Sequence[str] = ()) -> Table:
     """Returns the table of the figures, without empty and omitted columns."""
-    peers = {server for figure in figures for server in (*figure.values, *figure.failures)} - {POSTHORN, FIRST, MINIMAL}
+    peers = {server for figure in figures for server in (*figure.values, *figure.failures)} - {POSTHORN, MINIMAL}
     columns: dict[str, Callable[[Figure], str]] = {"Work": lambda figure: figure.title}
     for server in POSTHORN, *sorted(peers):
         columns[server] = lambda figure, server=server: quantity(figure, server)
-    columns |= {"Ratio": lambda figure: times(figure.ratio()), "Share": share, "Aim": verdict, FIRST: first_release}
+    columns |= {"Ratio": lambda figure: times(figure.ratio()), "Share": share, "Aim": verdict}
     used = {header: cell for header, cell in columns.items() if header not in omitted and any(map(cell, figures))}
     return [list(used), *([cell(figure) for cell in used.values()] for figure in figures)]
 
@@ -73,4 +69,4 @@ def plain_text(table: Table) -> str:
 def print_tables(results: Results) -> None:
     for heading, figures in results.sections.items():
         print(f"\n{heading}\n{plain_text(tabulate(figures))}")
-    print(f"\nRatio: how many times better than the best peer. Share: of the minimal server. {FIRST}: the ratio to it.")
+    print("\nRatio: how many times better than the best peer. Share: of the minimal server.")

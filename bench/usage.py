@@ -68,14 +68,12 @@ def status(node: "Node") -> dict:
 
 
 def settle_node(node: "Node", quiet_s: float = QUIET_S) -> float:
-    """Like wait_until_idle, but also waits for the search index, which the first release does not have."""
+    """Like wait_until_idle, but also waits for the search index."""
     def has_backlog() -> bool:
         index = status(node)["search_index"]
         return index["indexed"] < index["messages"]
 
     now, pid = status(node), node.process.pid
-    if "search_index" not in now:
-        return wait_until_idle(lambda: [pid], INDEXING_QUIET_S)  # it begins to pack after a second
     has_changed = settled_changes.get(pid, 0) != now["store"]["changes"]
     settled_changes[pid] = now["store"]["changes"]
     return wait_until_idle(lambda: node_pids(pid), INDEXING_QUIET_S if has_changed else quiet_s, has_backlog)

@@ -18,7 +18,7 @@ BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
 sys.path.append(str(BENCH))
 
 from many_users import clone_user  # noqa: E402
-from results import FIRST, MINIMAL, POSTHORN, Figure, Results  # noqa: E402
+from results import MINIMAL, POSTHORN, Figure, Results  # noqa: E402
 from table import tabulate  # noqa: E402
 
 
@@ -42,13 +42,13 @@ class Scripts(unittest.TestCase):
 
 class Figures(unittest.TestCase):
     def test_the_ratio_is_to_the_best_peer(self):
-        values = {POSTHORN: 60, "A": 20, "B": 30, FIRST: 120, MINIMAL: 100}
+        values = {POSTHORN: 60, "A": 20, "B": 30, MINIMAL: 100}
         rate = Figure("rate", "/s", aim_share=0.7, values=values)
         latency = Figure("latency", "ms", False, aim_times=0.3, values={POSTHORN: 60, "A": 20, "B": 30})
         self.assertEqual(tabulate([rate, latency]), [
-            ["Work", POSTHORN, "A", "B", "Ratio", "Share", "Aim", FIRST],
-            ["rate", "60.0/s", "20.0/s", "30.0/s", "2.0×", "60% of 100/s", "70%, missed", "0.50×"],
-            ["latency", "60.0 ms", "20.0 ms", "30.0 ms", "0.33×", "", "0.3×, met", ""]])
+            ["Work", POSTHORN, "A", "B", "Ratio", "Share", "Aim"],
+            ["rate", "60.0/s", "20.0/s", "30.0/s", "2.0×", "60% of 100/s", "70%, missed"],
+            ["latency", "60.0 ms", "20.0 ms", "30.0 ms", "0.33×", "", "0.3×, met"]])
 
     def test_failures_and_timeouts_are_shown_and_do_not_end_the_run(self):
         figure = Figure("rate", "/s", aim_times=2)
@@ -92,8 +92,8 @@ class Report(unittest.TestCase):
         self.report(new_results(*figures))
         self.assertEqual(self.page.read_text(), text)
 
-    def test_the_page_omits_aims_and_the_first_release(self):
-        self.report(new_results(Figure("rate", "/s", aim_times=2, values={POSTHORN: 300, "Peer": 100, FIRST: 600})))
+    def test_the_page_omits_aims(self):
+        self.report(new_results(Figure("rate", "/s", aim_times=2, values={POSTHORN: 300, "Peer": 100})))
         self.assertIn("| rate | 300/s | 100/s | 3.0× |\n", self.page.read_text())
 
     def test_a_later_run_replaces_only_what_it_measured(self):
