@@ -137,7 +137,7 @@ class Session(socketserver.StreamRequestHandler):
 class Provider(socketserver.ThreadingTCPServer):
     """Every mailbox has the same UIDVALIDITY, as at Exchange, and every message the same date.  Tests set the attributes."""
 
-    daemon_threads = True
+    daemon_threads = allow_reuse_address = True
     capabilities = ""
     window = 0  # without UIDONLY, only this many of the newest messages are visible
     limit = 0  # messages per response
@@ -147,8 +147,8 @@ class Provider(socketserver.ThreadingTCPServer):
     splits = False  # the items of a message come in several responses
     tls, implicit = None, False
 
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Session)
+    def __init__(self, port=0):
+        super().__init__(("127.0.0.1", port), Session)
         self.port = self.server_address[1]
         self.accounts = {"ada": {"INBOX": [1, 2, 3]}}  # the UIDs of each mailbox
         self.tokens, self.commands, self.logins, self.served = set(), [], [], 0
