@@ -139,7 +139,7 @@ class Node:
         # Started as root it goes on as somebody else: the user posthorn, who need not be there, unless told otherwise.
         user = 'user = "nobody"\n' if os.geteuid() == 0 else ""
         # Nothing may leave this machine: what a test does not give a route asks a DNS server that never answers.
-        resolver = "" if "resolver" in self.settings or self.posthorn != program() else NO_DNS
+        resolver = "" if "resolver" in self.settings else NO_DNS
         return (f'name = "{self.name}.{self.domain}"\ndata = "{self.data}"\n{user}{resolver}{self.settings}'
                 f"listen {{\n{listen}\n}}\n")
 

@@ -22,7 +22,7 @@ import time
 import unittest
 
 from case import ADA, CLIENT_S, PASSWORDS
-from node import Node, free_ports, program, release
+from node import Node, free_ports, release
 from proxy import Proxy
 
 SOON_S = 60  # a sanitizer build on a busy machine is slow; what takes longer has failed
@@ -210,9 +210,9 @@ class Cluster:
               lambda: one.is_linked(other) and other.is_linked(one))
 
     def wait_for_first_copies(self):
-        """A new member fetches the accounts after its link is up; no test is to race with that.  Old releases cannot tell."""
+        """A new member fetches the accounts after its link is up; no test is to race with that."""
         first = self.members[0]
-        if len(self.members) > 1 and all(member.posthorn == program() for member in self.members):
+        if len(self.members) > 1:
             until("the new members are in step",
                   lambda: "All nodes are in step." in first.cli("cluster", "status", check=False).stdout)
 

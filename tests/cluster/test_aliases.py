@@ -7,9 +7,9 @@ import unittest
 from case import ADA, BOB, message
 from node import NO_DNS
 from nodes import Cluster, until
-from support.old_releases import FORMAT_3, older_program
 from support.relay import Relay
 from support.sending_node import Sender, letter
+from support.snapshots import upgraded
 
 
 def members(first, n):
@@ -69,26 +69,10 @@ class Aliases(unittest.TestCase):
             self.assertEqual(findings(north, "alias"), ["cleo@example.org"])
 
     def test_what_an_earlier_release_stored_works_or_is_reported(self):
-        def one_old(name):
-            return Sender(name, posthorn=older_program(FORMAT_3), settings=NO_DNS) if name == "north" else make(name)
-
-        with Cluster("north", "south", make=one_old) as cluster:
-            north, south = cluster.members
-            north.cli("domain", "add", "example.com")
-            north.cli("alias", "add", "*@example.com", "*@example.org")
-            north.cli("alias", "add", "inner@example.org", *members(0, 1000))
-            north.cli("alias", "add", "all@example.org", "inner@example.org", ADA)
-            north.cli("user", "add", "cleo@example.org", "--make-password")
-            north.cli("user", "set", "cleo@example.org", "--quota", "5")
-            until("south reports the quota", lambda: findings(south, "quota-tiny") == ["cleo@example.org"])
-            bring(south, "all@example.com", "to 1001 recipients")
-            self.assertEqual(list(until("it has its UID", south.names).values()), ["to 1001 recipients"])
-            refused = south.cli("alias", "add", "*@example.org", "*@old.example.net", check=False)
-            self.assertEqual(refused.returncode, 1)
-            self.assertRegex(refused.stderr, "north.* upgrade")
-            self.assertIn("needs format 5", south.cli("user", "rename", ADA, "king@example.org", check=False).stderr)
-            for words in ("alias", "set", "all@example.org", "--list=on"), ("domain", "set", "example.org", "--copy-to", ADA):
-                self.assertIn("needs format 6", south.cli(*words, check=False).stderr)
+        node, = upgraded(self, "format-3/lenient").members
+        until("it reports the quota", lambda: findings(node, "quota-tiny") == ["cleo@example.org"])
+        bring(node, "all@example.com", "to 1001 recipients")
+        until("it has its UID", lambda: "to 1001 recipients" in node.names().values())
 
 
 class Addresses(unittest.TestCase):

@@ -9,14 +9,12 @@ import unittest
 import urllib.error
 
 from case import ADA, BOB, message
-from node import program
 from nodes import Cluster, Member, until
 from support import preload
 from support.attachments import attachment, with_attachment
 from support.clock_offset import Later
 from support.imap_lines import Lines, number
 from support.jmap_client import Client, node_with_https
-from support.old_releases import FORMAT_5, older_program
 from support.sealing import seal
 
 
@@ -92,9 +90,8 @@ class Lagging(unittest.TestCase):
 
 
 class Restarted(unittest.TestCase):
-    def test_a_node_that_was_killed_catches_up_even_with_release_1(self):
-        older = older_program(FORMAT_5)
-        cluster = self.enterContext(Cluster("north", "south", make=lambda name: patient_node(name, posthorn=older)))
+    def test_a_node_that_was_killed_catches_up(self):
+        cluster = self.enterContext(Cluster("north", "south", make=patient_node))
         north, south = cluster.members
         north.deliver(message("old"))
         cluster.settle(messages=1)
@@ -102,8 +99,6 @@ class Restarted(unittest.TestCase):
         north.deliver(message("missed"))
         for proxy in cluster.between(north, south):
             proxy.delay_s = 0.1
-        south.posthorn = program()
-        south.write_conf()
         south.start()
         cluster.wait_for_link(north, south)
         self.assertIn("missed", south.names().values())

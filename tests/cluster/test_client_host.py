@@ -14,7 +14,6 @@ from support.acme_server import AcmeServer, is_here, names, new_folder, settings
 from support.ca import Authority
 from support.clock_offset import Later
 from support.dns_providers import Knot, private_network
-from support.old_releases import FORMAT_5, older_program
 from support.public_member import ADDRESSES, PORTS, PublicMember
 
 DOMAIN, NAME = "example.org", "mail.example.org"
@@ -114,16 +113,6 @@ class Name(Case):
         self.assertNotIn("993 south", south.cli("setup", "--join", token).stdout)
         south.start()
         self.assertIn(f"993 {NAME}", south.cli("dns", "--missing", DOMAIN, check=False).stdout)
-
-    def test_a_server_of_release_1_is_to_be_upgraded_before_it_is_listed(self):
-        def make(name):
-            return PublicMember(name, settings=self.knot.setting, posthorn=older_program(FORMAT_5) if name == "north" else None)
-
-        north, south = self.enterContext(Cluster("north", "south", make=make)).members
-        south.cli("config", "set", "client_host", NAME)
-        self.assertIn(f"upgrade north.{DOMAIN} first", south.cli("dns", DOMAIN, check=False).stdout)
-        records = south.cli("dns", "--zone", "--missing", DOMAIN, check=False).stdout.splitlines()
-        self.assertEqual([f"{NAME}. A {node.address}" in records for node in (north, south)], [False, True])
 
     def test_a_load_balancer_keeps_the_name(self):
         self.knot.add(NAME, "A", "192.0.2.99")

@@ -8,7 +8,6 @@ from case import ADA, BOB, message
 from nodes import Cluster, Member, until
 from support import preload
 from support.attachments import append, attachment, bodies, with_attachment
-from support.old_releases import FORMAT_5, older_program
 from support.sealing import seal
 
 MB = 1 << 20
@@ -42,13 +41,6 @@ class Copies(unittest.TestCase):
         self.enter()
         self.limit(4 * MB)  # longer than the second that a small message waits
         mail = with_attachment("plans", attachment(1, LARGE))
-        self.south.deliver(mail)
-        self.assert_survives(mail)
-
-    def test_large_mail_beside_a_peer_of_the_last_release(self):
-        self.enter(posthorn=older_program(FORMAT_5))
-        self.limit(4 * MB)
-        mail = with_attachment("plans", attachment(2, LARGE))
         self.south.deliver(mail)
         self.assert_survives(mail)
 

@@ -2,17 +2,13 @@
 
 import base64
 import re
-import unicodedata
 import unittest
 
 from case import ADA, message
-from nodes import Cluster, Member, until
-from support.old_mail import upgrade
-from support.old_releases import FORMAT_3, older_program
+from nodes import until
+from support.snapshots import OldSite
 
-
-def nfd(name):
-    return unicodedata.normalize("NFD", name)
+COMPOSED = ("Büro", "Büro/Verträge", "한글", "Café", "Café (2)", "Café (2)/Menu")
 
 
 def utf7(name):
@@ -34,54 +30,37 @@ def listed(member, command):
 
 
 class DecomposedNames(unittest.TestCase):
-    def enter(self, *names):
-        old = older_program(FORMAT_3)
-        self.cluster = self.enterContext(Cluster(*names, make=lambda name: Member(name, posthorn=old)))
-        return self.cluster.members
+    """The old release has imported a mailbox of each name, with one message that has the name's number as its subject."""
 
-    def bring(self, member, *names):
-        """Imports a mailbox of each name, with one message that has its number as the subject."""
-        for number, name in enumerate(names):
-            (member.folder / "eml" / name).mkdir(parents=True)
-            (member.folder / "eml" / name / "a.eml").write_bytes(message(str(number)))
-        return member.cli("import", "eml", str(member.folder / "eml"), "--user", ADA)
+    def setUp(self):
+        self.site = self.enterContext(OldSite("format-3/decomposed"))
+        self.north, self.south = self.site.members
 
-    def expect(self, member, *names):
-        wanted = {utf7(name) for name in names}
+    def expect_composed(self, member):
+        wanted = {utf7(name) for name in COMPOSED}
         until(lambda: f"{member.name} lists {wanted}: {listed(member, 'list')}, {listed(member, 'lsub')}",
               lambda: listed(member, "list") == listed(member, "lsub") == wanted)
-        for number, name in enumerate(names):
+        for number, name in enumerate(COMPOSED):
             self.assertEqual(member.names(mailbox=utf7(name)), {1: str(number)}, name)
 
     def test_an_upgrade_repairs_them_before_anybody_logs_in(self):
-        north, = self.enter("north")
-        self.bring(north, nfd("Büro"), nfd("Büro/Verträge"), nfd("한글"), "Café", nfd("Café"), nfd("Café/Menu"))
-        upgrade(north)
+        north, source = self.north, self.north.folder / "eml"
+        self.site.start(north)
         until("the repair is logged", lambda: north.log().count("mailbox-name-repaired") == 4)
-        self.expect(north, "Büro", "Büro/Verträge", "한글", "Café", "Café (2)", "Café (2)/Menu")
-        self.assertRegex(north.cli("import", "eml", str(north.folder / "eml"), "--user", ADA).stdout, r"all +6 +6 +0 +0 +0")
-
-    def test_what_an_older_node_makes_is_repaired_there_too(self):
-        north, south = self.enter("north", "south")
-        upgrade(south)
-        self.cluster.cut(north, south)  # the older import fails if its mailbox is renamed while it runs
-        self.bring(north, nfd("Büro"))
-        self.cluster.heal_now(south, north)
-        for member in south, north:
-            self.expect(member, "Büro")
+        self.expect_composed(north)
+        for number, name in enumerate(self.site.expected["names"]):
+            (source / name).mkdir(parents=True)
+            (source / name / "a.eml").write_bytes(message(str(number)))
+        self.assertRegex(north.cli("import", "eml", str(source), "--user", ADA).stdout, r"all +6 +6 +0 +0 +0")
 
     def test_repairs_on_both_sides_of_a_partition_merge(self):
-        north, south = self.enter("north", "south")
-        self.bring(north, "Café", nfd("Café"))
-        until("south has the subscriptions", lambda: len(listed(south, "lsub")) == 2)
-        self.cluster.cut(north, south)
-        for member in north, south:
-            upgrade(member)
-        for member in north, south:
-            self.expect(member, "Café", "Café (2)")
-        self.cluster.heal_now(north, south)
-        self.cluster.settle(messages=2)
-        self.expect(north, "Café", "Café (2)")
+        self.site.sever(self.north, self.south)
+        for member in self.north, self.south:
+            self.site.start(member)
+            self.expect_composed(member)
+        self.site.heal_now(self.north, self.south)
+        self.site.settle(messages=len(COMPOSED))
+        self.expect_composed(self.north)
 
 
 if __name__ == "__main__":

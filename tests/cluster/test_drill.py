@@ -9,7 +9,6 @@ from node import Node
 from nodes import Cluster, Member, until
 from support import large_site
 from support.backups import Place
-from support.old_releases import FORMAT_5, older_program
 from support.public_site import ADDRESSES, PORTS, REVERSE, REVERSE_ZONE, SHARED, SOUTH_USER, SPARE, PublicSite
 from support.relay import Relay
 from support.web_session import Browser
@@ -196,19 +195,6 @@ class ThreeServers(PublicSite):
         result = drill(self.north, "north copies", "south copies")
         self.assertEqual(result["south copies"], {"no other server has all mail of these users": [BOB]})
         self.assertIn(f"{SOUTH} and west.example.org would be partitioned", result["north copies"])
-
-
-class OlderServer(PublicSite):
-    names = ("south", "north")
-
-    @classmethod
-    def make_member(cls, name):
-        return super().make_member(name, posthorn=older_program(FORMAT_5) if name == "south" else None)
-
-    def test_it_is_checked_from_outside(self):
-        self.assertIn(f"{SOUTH} runs an older release", str(drill(self.north).notes))
-        self.certify(self.south)
-        drill(self.north, "north read", "north send")
 
 
 class OneServer(PublicSite):

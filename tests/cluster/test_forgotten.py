@@ -11,11 +11,10 @@ import subprocess
 import unittest
 
 from case import ADA, BOB, CLIENT_S, message
-from node import program
 from nodes import Cluster, Member, until
 from support.member_record import record
-from support.old_releases import FORMAT_5, older_program
 from support.rollback import roll_back, take_image
+from support.snapshots import upgraded
 from support.thin_case import NO_BODIES
 from test_rollback import CAROL, deliver
 
@@ -186,26 +185,9 @@ class Forgotten(unittest.TestCase):
         self.check_lanes_part([ADA])
 
     def test_a_member_that_an_older_release_invited_gets_a_voucher(self):
-        north, = self.enter("north", make=lambda name: Member(name, posthorn=older_program(FORMAT_5)))
-        south = self.add("south")
-        north.stop()
-        north.posthorn = program()
-        north.start()
-        until("south has a voucher", lambda: line(south, south, "voucher"))
-        self.check_returns(south)
-
-    def test_a_server_returns_to_a_cluster_with_an_older_release(self):
-        north, _ = self.enter("north", "south", make=lambda name: Member(name, posthorn=older_program(FORMAT_5)))
-        north.stop()
-        north.posthorn = program()
-        north.start()
-        east = self.add("east")
-        deliver(east, "since")
-        self.cluster.settle(messages=2)
-        self.forget(east)
-        deliver(north, "welcome", user=self.cluster.add_user(CAROL))
-        self.bring_back(east, ["old", "since"])
-        self.cluster.check_refs()
+        north, south = upgraded(self, "format-5-1.0.0/two").members
+        voucher = until("south has a voucher", lambda: line(south, south, "voucher"))
+        self.assertEqual(line(north, south, "voucher"), voucher)
 
     def test_a_laptop_does_not_get_a_later_user_with_the_same_address(self):
         north, = self.enter("north")

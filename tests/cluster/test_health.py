@@ -11,13 +11,12 @@ import tempfile
 import unittest
 
 from case import ADA, BOB
-from node import NO_DNS, free_ports, program
+from node import free_ports, program
 from nodes import Cluster, until
 from support.backups import Place
 from support.ca import Authority
 from support.clock_offset import Later
 from support.dns_server import DnsServer
-from support.old_releases import FORMAT_3, older_program
 from support.relay import Relay
 from support.sending_node import Sender, letter
 
@@ -264,18 +263,3 @@ class TwoNodes(HealthCase):
             self.assertLessEqual(len(text.splitlines()[0]), 80, text)
             self.assertNotIn(internal, text)
             self.assertIn(internal, north.cli(*words, "--verbose").stdout)
-
-    def test_a_node_of_the_last_release_ignores_the_reports(self):
-        def make(name):
-            if name == "north":
-                return Sender(name, posthorn=older_program(FORMAT_3), settings=NO_DNS)
-            return Sender(name, settings=USUAL)
-
-        self.cluster = self.enterContext(Cluster("north", "south", make=make))
-        north, south = self.cluster.members
-        reconfigure(south, "limits { message_max = 1M }\n")  # publishes at once
-        south.deliver(letter("hello"))
-        self.cluster.settle(messages=1)
-        self.assertIn("north.example.org has not reported its version", south.cli("cluster", "status").stdout)
-        self.assertNotIn("protocol violation", north.log())
-        self.await_list(south)

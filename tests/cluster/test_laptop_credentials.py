@@ -9,8 +9,8 @@ import subprocess
 from case import ADA, BOB, message
 from nodes import Member, until
 from support.clock_offset import Later
-from support.laptop_case import LaptopCase, old_member
-from support.old_mail import upgrade
+from support.laptop_case import LaptopCase
+from support.snapshots import OldSite
 
 CREDENTIALS = rb"^(?:password|scram-sha-256|each-app-password|login-link|second-factor) (.{20,}) \S+$"
 
@@ -30,13 +30,18 @@ def credentials(server, user):
     return set(re.findall(CREDENTIALS, git(server, "show", f"refs/cluster:users/{user}"), re.MULTILINE))
 
 
-def found_on(node, secrets):
-    """The secrets that are in a file, or in any packed object, whether or not a ref reaches it."""
-    node.stop()
+def stored_on(node, secrets):
+    """The secrets that are in a file of a stopped node, or in any packed object, whether or not a ref reaches it."""
     data = [path.read_bytes() for path in node.data.rglob("*") if path.is_file()]
     data.append(git(node, "cat-file", "--batch-all-objects", "--batch"))
-    node.start()
     return {secret for secret in secrets if any(secret in each for each in data)}
+
+
+def found_on(node, secrets):
+    node.stop()
+    found = stored_on(node, secrets)
+    node.start()
+    return found
 
 
 class Credentials(LaptopCase):
@@ -101,23 +106,6 @@ class Credentials(LaptopCase):
         until("north has recorded it",
               lambda: lane(self.north.cli("cluster", "status", "--json", check=False).stdout) != lane(before))
 
-    def test_an_old_laptop_keeps_working_and_drops_them_at_its_upgrade(self):
-        self.begin(old_member("laptop"), "north", make=old_member)
-        bobs = credentials(self.north, BOB)
-        self.laptop.cli("checkpoint")
-        upgrade(self.north)
-        self.cluster.heal_now(self.laptop, self.north)
-        until("it has a projection", lambda: directory(self.laptop) and b"limited node" in git(
-            self.laptop, "log", "-1", "refs/cluster"))
-        self.change_bob()
-        self.deliver("for the old laptop")
-        later = credentials(self.north, BOB)
-        self.assertEqual(found_on(self.laptop, bobs | later), bobs)
-        upgrade(self.laptop)
-        until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
-        self.assertEqual(found_on(self.laptop, bobs | later), set())
-        self.assertEqual(list(self.laptop.names().values()), ["for the old laptop"])
-
     def test_a_failed_erasure_is_reported_until_it_works(self):
         later = self.enterContext(Later(waits=True))
         self.begin(Member("laptop", serve_env=later.env), "north")
@@ -137,18 +125,20 @@ class Credentials(LaptopCase):
         until("a retry has worked", is_cleared)
         self.assertEqual(record.read_text(), "yes\n")
 
-    def test_a_laptop_that_is_upgraded_first_drops_them_while_offline(self):
-        self.begin(old_member("laptop"), "north", make=old_member)
-        bobs = credentials(self.north, BOB)
-        self.cluster.cut(self.laptop, self.north)
-        upgrade(self.laptop)
-        until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
-        self.assertEqual(found_on(self.laptop, bobs), set())
-        self.cluster.heal_now(self.laptop, self.north)
-        self.change_bob()  # the old server sends everything
-        bobs |= credentials(self.north, BOB)
-        erasures = self.laptop.log().count("credentials-erased")
-        upgrade(self.north)
-        self.cluster.heal_now(self.laptop, self.north)
-        until("it has erased them again", lambda: self.laptop.log().count("credentials-erased") > erasures)
-        self.assertEqual(found_on(self.laptop, bobs), set())
+    def test_a_laptop_of_an_older_release_drops_them_while_offline(self):
+        for name in "format-1/notebook", "format-3/notebook":
+            with self.subTest(name), OldSite(name) as site:
+                self.north, self.laptop = site.members
+                site.start(self.north)
+                bobs = credentials(self.north, BOB)
+                self.north.stop()
+                self.assertTrue(stored_on(self.laptop, bobs))
+                site.start(self.laptop)
+                until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
+                self.assertEqual(found_on(self.laptop, bobs), set())
+                self.assertEqual(list(self.laptop.names().values()), ["old"])
+                site.start(self.north)
+                self.change_bob()
+                self.north.deliver(message("new"))
+                site.settle(messages=2)
+                self.assertEqual(found_on(self.laptop, bobs | credentials(self.north, BOB)), set())

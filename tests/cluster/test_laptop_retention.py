@@ -7,8 +7,7 @@ import random
 from case import ADA, message
 from nodes import Member, until
 from support.clock_offset import Later
-from support.laptop_case import LaptopCase, old_member
-from support.old_mail import upgrade
+from support.laptop_case import LaptopCase
 from support.thin_case import expunge
 
 DAY_S = 86400
@@ -50,19 +49,6 @@ class Retention(LaptopCase):
         refused = self.laptop.cli("purge", ADA, "INBOX", "1:99", check=False)
         self.assertEqual(refused.returncode, 1)
         self.assertIn("run the command on north.example.org", refused.stderr)
-
-    def test_the_purge_of_an_old_laptop_is_declined_and_that_of_a_server_is_not(self):
-        self.begin(old_member("laptop"), "north", make=old_member)
-        upgrade(self.north)
-        self.cluster.heal_now(self.laptop, self.north)
-        self.deliver("wanted", "unwanted")
-        self.laptop.cli("purge", ADA, "INBOX", str(self.laptop.uid_of("wanted")))
-        until("north retains it", lambda: deleted(self.north) == ["wanted"])
-        self.cluster.check_refs()
-        self.assertIn("purges-declined=1", self.north.log())
-        self.north.cli("purge", ADA, "INBOX", str(self.north.uid_of("unwanted")))
-        until("all have purged it", lambda: "purged-everywhere" in self.north.log())
-        self.assertEqual(deleted(self.north), ["wanted"])
 
 
 class Removal(LaptopCase):

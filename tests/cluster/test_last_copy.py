@@ -3,10 +3,8 @@
 import unittest
 
 from case import ADA, BOB
-from node import program
 from nodes import Cluster, until
 from support.corruption import damage_objects, git
-from support.old_releases import FORMAT_5, older_program
 from support.placement import holder_names, logged
 from support.relay import Relay
 from support.retries import LARGE, bring, relayed
@@ -73,25 +71,6 @@ class Releases(LastCopy):
         until("south has erased its copy", lambda: logged(south, "user-released", ADA))
         self.assertEqual(logged(north, "copy-repaired", ADA), 1)
         self.assertEqual(south.stop(), 0)
-        self.assertEqual(readable(north, octets), 1)
-
-    def test_a_holder_of_the_last_release_is_made_to_read_before_a_copy_is_erased(self):
-        old = older_program(FORMAT_5)
-        self.cluster = self.enterContext(Cluster("north", "south", make=lambda name: Sender(name, posthorn=old)))
-        north, south = self.cluster.members
-        octets = relayed("probed", LARGE)
-        bring(north, octets)
-        self.cluster.settle(messages=1)
-        self.assertEqual(south.stop(), 0)
-        south.posthorn = program()
-        south.start()
-        rot(north)
-        self.cluster.wait_for_link(north, south)
-        north.cli("user", "move", ADA, "--no-wait", "--to", "north")
-        until("north finds the damage", lambda: "data-damaged" in north.health())
-        self.assertFalse(logged(south, "user-released", ADA))
-        north.cli("fsck", "--repair")
-        until("south has erased its copy", lambda: logged(south, "user-released", ADA))
         self.assertEqual(readable(north, octets), 1)
 
     def test_a_leaving_node_repairs_its_heir(self):

@@ -8,7 +8,6 @@ from case import message, needs
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.ldap_server import SLAPD, SUFFIX, Slapd, entry, person
-from support.old_releases import FORMAT_5, older_program
 from support.placement import PlacementCase, copy_names
 from support.sealing import seal
 
@@ -23,19 +22,6 @@ def subjects(node, user):
         return list(node.names(user).values())
     except imaplib.IMAP4.error:
         return None
-
-
-@needs(SLAPD)
-class OlderMember(unittest.TestCase):
-    def test_nis_aliases_wait_for_its_upgrade(self):
-        programs = {"north": older_program(FORMAT_5), "south": None}
-        with Slapd() as ldap, Cluster(*programs, make=lambda name: Member(name, posthorn=programs[name])) as cluster:
-            south = cluster.members[1]
-            ldap.connect(south)
-            ldap.change(person("jo"), entry(f"cn=staff,{SUFFIX}", "nisMailAlias", rfc822MailMember="jo"))
-            plan = json.loads(south.cli("ldap", "sync", "--json", check=False).stdout)
-            self.assertEqual([change["address"] for change in plan["changes"]], ["jo@example.org"])
-            self.assertRegex(plan["skipped"][0]["reason"], "needs format 6.*north")
 
 
 @needs(SLAPD)

@@ -8,11 +8,10 @@ import threading
 import unittest
 
 from case import ADA, BOB, message
-from node import NO_DNS, program
+from node import NO_DNS
 from nodes import Cluster, Member, until
 from support.backups import Place
 from support.corruption import damage_objects, git, message_id
-from support.old_releases import FORMAT_5, older_program
 from support.relay import Relay
 from support.sealing import seal, seal_status
 from support.sending_node import EVE, Sender, letter
@@ -385,29 +384,6 @@ class LostHolder(unittest.TestCase):
         self.north.start()
         until("the restore is complete", lambda: not self.restore(self.north, ADA, check=False).returncode)
         self.assertEqual(self.north.health().keys() & {"queue-held", "file-damaged"}, {"queue-held"})
-
-    def test_a_holder_of_the_last_release_is_named_and_restores_once_it_is_upgraded(self):
-        self.begin("west", make=lambda name: Member(name, posthorn=older_program(FORMAT_5)))
-        self.move_to_south()
-        self.north.deliver(message("old"))
-        before = self.north.names()
-        self.north.cli("backup", "run")
-        self.lose_south()
-        left = {self.north, self.cluster.members[2]}
-        [holder] = until("the loss is reported", lambda: [each for each in left if "account-missing" in each.health()])
-        [other] = left - {holder}
-
-        def upgrade(node):
-            node.stop()
-            node.posthorn = program()
-            node.start()
-            self.cluster.heal_now(*left)
-
-        upgrade(other)
-        self.assertIn("runs an older release", self.restore(other, ADA, check=False).stderr)
-        upgrade(holder)
-        until("it is restored", lambda: not self.restore(other, ADA, check=False).returncode)
-        self.assertEqual(holder.names(), before)
 
     def test_mail_that_was_queued_in_the_backup_is_held(self):
         relay = self.lose_queued_mail()

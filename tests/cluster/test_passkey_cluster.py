@@ -3,8 +3,7 @@
 from case import ADA, BOB, PASSWORDS
 from nodes import Cluster, Member, until
 from support.authenticator import Passkey
-from support.laptop_case import LaptopCase, old_member
-from support.old_mail import upgrade
+from support.laptop_case import LaptopCase
 from support.web_session import Browser
 
 
@@ -61,17 +60,3 @@ class Passkeys(LaptopCase):
         self.assertIn("holds only some users", browser.post("/api/passkey/prepare", {"password": PASSWORDS[ADA]})[1]["error"])
         self.assertEqual(login(self.north, adas.sign(browser, Browser(self.north).post("/api/passkey/challenge", {})[1])),
                          401)  # a laptop's page cannot collect a login to a server
-
-    def test_an_older_node_keeps_passkeys_and_does_not_skip_a_required_one(self):
-        cluster = self.enterContext(Cluster("north", "south", make=lambda name: old_member(name, listeners=("https",))))
-        north, south = cluster.members
-        upgrade(north)
-        cluster.heal_now(north, south)
-        passkey = add_passkey(north, ADA)
-        north.cli("passkey", "require", ADA)
-        until("south knows", lambda: south.cli("second-factor", "show", ADA).stdout == "on\n")
-        for more in {}, {"code": "000000"}:
-            self.assertEqual(login(south, {"user": ADA, "password": PASSWORDS[ADA]} | more), 401)
-        south.cli("user", "set", ADA, "--admin", "on")
-        until("north knows", lambda: "(admin)" in north.cli("user", "list").stdout)
-        self.assertEqual(by_passkey(north, passkey), 200)

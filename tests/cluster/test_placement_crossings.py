@@ -1,4 +1,4 @@
-"""Placement with an older node; commands and backups that run while users are moving."""
+"""Moves of mail that an older release stored; commands and backups that run while users are moving."""
 
 import concurrent.futures
 import json
@@ -8,33 +8,23 @@ import unittest
 from case import ADA, BOB, message
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from, known
-from support.old_mail import old_cluster, split, upgrade
+from support.old_mail import split
 from support.placement import holder_names, logged
-from support.s3_servers import FaultyS3
-from support.shared_pieces import attachment, count_forms, with_attachment
+from support.shared_pieces import count_forms
+from support.snapshots import upgraded
 
 
-class OlderNode(unittest.TestCase):
-    def test_placement_and_buckets_wait_for_its_upgrade_and_its_mail_then_moves(self):
-        cluster = old_cluster(self, "north", "south")
-        north, south = cluster.members
-        south.deliver(with_attachment("whole", attachment(1)))
-        cluster.settle(messages=1)
-        before, bucket = known(south, ADA), self.enterContext(FaultyS3())
-        upgrade(north)
-        for words in (("domain", "set", "example.org", "--holders", "1"), ("user", "move", ADA, "--to", "north"),
-                      ("cluster", "drain", "south"),
-                      ("bucket", "init", "s3://mail/cold", "--endpoint", bucket.endpoint, "--password-stdin")):
-            self.assertRegex(north.cli(*words, given="KEY:SECRET\n", check=False).stderr, "older version|upgraded: south")
-
-        upgrade(south)
-        until("the move begins",
-              lambda: north.cli("user", "move", ADA, "--no-wait", "--to", "north", check=False).returncode == 0)
-        until("south has erased its copy", lambda: logged(south, "release-erased", ADA))
-        self.assertEqual(split(south)["messages"], 1)
-        north.cli("user", "move", ADA, "--no-wait", "--to", "south")
-        until("north has erased its copy", lambda: logged(north, "release-erased", ADA))
-        self.assertEqual((count_forms(south, ADA), known(south, ADA)), ((0, 1), before))
+class OldMail(unittest.TestCase):
+    def test_it_moves_before_and_after_it_is_split(self):
+        site = upgraded(self, "format-3/whole")
+        north, south = site.members[0], site.add("south")
+        before = known(north, BOB)
+        north.cli("user", "move", BOB, "--no-wait", "--to", "south")
+        until("north has erased its copy", lambda: logged(north, "release-erased", BOB))
+        self.assertEqual(split(north, BOB)["messages"], 1)
+        north.cli("user", "move", BOB, "--no-wait", "--to", "north")
+        until("south has erased its copy", lambda: logged(south, "release-erased", BOB))
+        self.assertEqual((count_forms(north, BOB), known(north, BOB)), ((0, 1), before))
 
 
 class Commands(unittest.TestCase):

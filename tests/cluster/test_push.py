@@ -7,7 +7,6 @@ from case import ADA, message, needs
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.https_server import ALLOW
-from support.old_releases import FORMAT_3, older_program
 from support.push_client import VAPID, PushClient
 from support.push_service import PushService
 
@@ -21,8 +20,6 @@ class Once(unittest.TestCase):
         self.env = self.service.env
 
     def make(self, name):
-        if name == "old":
-            return Member(name, posthorn=older_program(FORMAT_3))
         return Member(name, listeners=("https",), settings=ALLOW, serve_env=self.env)
 
     def subscribe(self, node, *others):
@@ -62,16 +59,15 @@ class Once(unittest.TestCase):
         time.sleep(TAKEOVER_S)  # a node that decides not to announce shows no sign of it
         self.assertEqual(self.deliveries(), 4)
 
-    def test_one_node_takes_over_for_those_that_cannot_push(self):
-        cluster = self.enterContext(Cluster("old", "north", "south", make=self.make))
-        old, north, south = cluster.members
+    def test_one_node_takes_over_for_a_laptop_which_cannot_push(self):
+        cluster = self.enterContext(Cluster("north", "south", make=self.make))
+        north, south = cluster.members
         laptop = self.make("laptop")
         cluster.members.append(laptop)
         cluster.join(laptop, north, grants=(ADA,))
         self.subscribe(north, south)
-        self.announce(old, "one")
-        self.announce(laptop, "two")
-        self.assertEqual(self.deliveries(), 2)
+        self.announce(laptop, "one")
+        self.assertEqual(self.deliveries(), 1)
         limited = PushClient(laptop, self.service, ADA)
         self.assertNotIn(VAPID, limited.session["capabilities"])
         self.assertEqual((limited.ids(), limited.create(url=self.endpoint.url)["type"]), ([], "forbidden"))

@@ -11,13 +11,11 @@ import time
 import unittest
 
 from case import message
-from node import program
 from nodes import Cluster, Member, until
 from support import preload
 from support.clock_offset import Later
 from support.imap_lines import Lines, number
 from support.jmap_client import Client
-from support.old_releases import FORMAT_5, older_program
 from support.sealing import seal
 
 HOLD_S = 12  # merge.md, C1
@@ -283,24 +281,6 @@ class AfterARestart(RenumberingCase):
         self.session("SELECT INBOX", f"UID MOVE {self.uids()['a']} INBOX")
         self.session("SELECT INBOX", f"UID STORE {self.old['a']} +FLAGS (\\Flagged)")
         self.assertEqual(self.flagged(), ["a"])
-
-
-class BesideRelease1(RenumberingCase):
-    @classmethod
-    def make_member(cls, name):
-        return super().make_member(name, posthorn=older_program(FORMAT_5))
-
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.north.stop()
-        cls.north.posthorn = program()
-        cls.north.write_conf()
-        cls.north.start()
-        cls.cluster.heal_now(cls.north, cls.south)
-
-    def test_the_newer_node_reports_one_change_and_follows_old_uids(self):
-        self.check_one_change_and_old_uids()
 
 
 class WithAWrongClock(RenumberingCase):

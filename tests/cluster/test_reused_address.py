@@ -14,7 +14,6 @@ from support.backups import Place
 from support.clock_offset import Later
 from support.corruption import git
 from support.laptop_case import LaptopCase
-from support.old_releases import FORMAT_5, older_program
 from support.relay import Relay
 from support.rollback import roll_back, take_image
 from support.sealing import label_keys, seal
@@ -424,20 +423,6 @@ class Sealed(unittest.TestCase):
         until("south has erased the plaintext", lambda: "plaintext-erased" in self.south.log())
         self.assert_bounced(self.south)
 
-    def test_so_it_is_while_an_older_member_keeps_the_cluster_in_format_5(self):
-        def mixed(name):
-            return Sender(name, settings=NO_DNS, posthorn=older_program(FORMAT_5)) if name == "west" else untraced(name)
-
-        self.cluster = self.enterContext(Cluster("west", "north", "south", make=mixed))
-        west, self.north, self.south = self.cluster.members
-        self.relay = relay_all(self, self.north)
-        self.seal()
-        self.south.deliver(message("labelled"))
-        self.cluster.settle(messages=1)
-        self.assertEqual(list(west.names().values()), ["labelled"])
-        self.accept_late_mail()
-        self.assert_bounced(self.south)
-
     def test_so_it_is_after_a_crash_before_a_new_key_is_stored(self):
         later = self.enterContext(Later())
         self.begin(make=lambda name: Sender(name, settings=NO_DNS, serve_env=later.env))
@@ -492,23 +477,6 @@ class LostLaptop(LaptopCase):
 
     def test_so_it_is_if_it_was_offline_for_months(self):
         self.lose_after(60 * 86400)
-
-
-class OlderNode(unittest.TestCase):
-    def test_it_gives_the_next_user_a_new_account(self):
-        def mixed(name):
-            return Sender(name, settings=NO_DNS, posthorn=older_program(FORMAT_5)) if name == "north" else make(name)
-
-        old, new = self.enterContext(Cluster("north", "south", make=mixed)).members
-        old.deliver(message("old"))
-        until("south has the mail", lambda: subjects(new, PASSWORDS[ADA]) == ["old"])
-        remove(new)
-        until("north knows", lambda: account(old) is None)
-        add(old)
-        old.deliver(message("new"))
-        for node in old, new:
-            until(f"{node.name} has the new mail", lambda node=node: subjects(node) == ["new"])
-            self.assertEqual(account(node), "ada+2@example.org")
 
 
 class Laptop(LaptopCase):

@@ -7,10 +7,8 @@ import shutil
 import unittest
 
 from case import ADA, BOB, message
-from node import program
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
-from support.old_releases import FORMAT_5, older_program
 from support.rollback import roll_back, take_image
 from support.sealing import seal
 
@@ -90,85 +88,6 @@ class Rollback(unittest.TestCase):
         north.stop()
         north.start()
         self.assertIn("rolled-back", north.health())
-
-    def test_an_image_from_before_the_upgrade_costs_no_mail(self):
-        """Its changes have no runs, so they pass for those of the lost branch."""
-        self.cluster = self.enterContext(
-            Cluster("north", "south", make=lambda name: Member(name, posthorn=older_program(FORMAT_5))))
-        north, south = self.cluster.members
-        deliver(north, "old", "deleted since", "deleted after", "moved after")
-        self.cluster.settle(messages=4)
-        take_image(north)
-        self.cluster.heal_now(north, south)
-        deliver(north, "since 1", "since 2")
-        expunge(north, "deleted since")
-        self.cluster.settle(messages=5)
-        for node in (north, south):
-            node.stop()
-            node.posthorn = program()
-        south.start()
-        self.start_apart(north)
-        expunge(north, "deleted after")
-        north.do("MOVE", str(north.uid_of("moved after")), "Archive")
-        after = [f"after {number}" for number in range(6)]
-        deliver(north, *after)
-        north.stop()  # so that nothing in memory helps
-        north.start()
-        self.cluster.heal_now(north, south)
-        everything = [*after, "old", "since 1", "since 2"]
-        until(lambda: f"both have all: {north.names()}, {south.names()}",
-              lambda: all(sorted(node.names().values()) == everything for node in (north, south)))
-        until("the moved message is in Archive",
-              lambda: all(list(node.names(mailbox="Archive").values()) == ["moved after"] for node in (north, south)))
-        told = [node for node in (north, south) if " warn mail-retained " in node.log()]
-        self.assertTrue(told)
-        for node in told:
-            self.assertRegex(node.log(), r" warn mail-retained user=ada@example.org returned=\d deleted=\d ")
-            node.stop()
-            node.start()
-            self.assertIn("mail-retained", node.health())
-
-    def undo_an_upgrade(self, north, peer):
-        """North is rolled back with its old program, is used, and is upgraded again."""
-        old = north.posthorn
-        deliver(north, "deleted since", "old")
-        self.cluster.settle(messages=2)
-        take_image(north)
-        self.cluster.heal_now(north, peer)
-        deliver(north, "since")
-        expunge(north, "deleted since")
-        self.cluster.settle(messages=2)
-        for node in (north, peer):
-            node.stop()
-            node.posthorn = program()
-            node.start()
-        self.cluster.heal_now(north, peer)
-        until("the format has changed", lambda: all("format-changed" in node.log() for node in (north, peer)))
-        deliver(north, "upgraded")
-        self.cluster.settle(messages=3)
-        north.stop()
-        north.posthorn = old
-        self.start_apart(north)
-        deliver(north, "deleted after", "after")
-        expunge(north, "deleted after")
-        north.stop()
-        north.posthorn = program()
-        north.start()
-        self.cluster.heal_now(north, peer)
-        until(lambda: f"both have all: {north.names()}, {peer.names()}",
-              lambda: all(sorted(node.names().values()) == ["after", "old", "since", "upgraded"] for node in (north, peer)))
-
-    def test_an_undone_upgrade_costs_no_mail_where_no_deleted_mail_is_kept(self):
-        self.cluster = self.enterContext(Cluster(
-            "north", "south", make=lambda name: Member(name, posthorn=older_program(FORMAT_5), settings="keep_deleted = 0\n")))
-        self.undo_an_upgrade(*self.cluster.members)
-
-    def test_a_laptop_returns_what_an_undone_upgrade_has_cost_the_only_server(self):
-        self.cluster = self.enterContext(Cluster("north", make=lambda name: Member(name, posthorn=older_program(FORMAT_5))))
-        north, laptop = self.cluster.members[0], Member("laptop", posthorn=older_program(FORMAT_5))
-        self.cluster.members.append(laptop)
-        self.cluster.join(laptop, north, grants=[ADA])
-        self.undo_an_upgrade(north, laptop)
 
     def test_one_image_serves_twice_and_a_third_node_has_one_branch(self):
         north, south, east = self.enter("north", "south", "east")

@@ -6,7 +6,6 @@ import unittest
 from case import ADA, BOB
 from nodes import Cluster, Member, until
 from support.corruption import git
-from support.laptop_case import old_member
 from support.plaintext import find_markers, marked_message, node_files
 from support.sealing import seal, seal_status
 from support.thin_case import NO_BODIES, ThinCase, append, bodies
@@ -254,14 +253,6 @@ class Servers(unittest.TestCase):
     def git(self, node, *words):
         node.cli("checkpoint")
         return git(node, *words)
-
-    def test_sealing_waits_for_an_older_node(self):
-        cluster = self.enterContext(Cluster("south", "north", make=lambda name: (
-            old_member(name, users=PASSWORDS) if name == "south" else member(name))))
-        refused = cluster.members[1].cli("seal", "on", ADA, "--password-stdin", "--yes", given=PASSWORDS[ADA] + "\n",
-                                         check=False)
-        self.assertNotEqual(refused.returncode, 0)
-        self.assertRegex(refused.stderr, "format 5.*upgraded: south")
 
 
 class ThinLaptop(ThinCase):

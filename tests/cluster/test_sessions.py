@@ -6,7 +6,6 @@ import unittest
 from case import ADA, BOB, PASSWORDS
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
-from support.old_releases import FORMAT_3, older_program
 from support.web_session import Browser
 
 FIREFOX = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"
@@ -14,7 +13,7 @@ EDGE = "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/140.
 
 
 def make(name, **more):
-    return Member(name, listeners=("https",), posthorn=older_program(FORMAT_3) if name == "old" else None, **more)
+    return Member(name, listeners=("https",), **more)
 
 
 def login(node, user=ADA, agent=FIREFOX, **more):
@@ -86,19 +85,3 @@ class Sessions(unittest.TestCase):
         self.assertTrue(ask(node, long))
         later.go_on(86400)
         self.assertEqual((ask(node, long), sessions(node)), (None, {}))
-
-    def test_an_older_node_shares_the_sessions(self):
-        old, north = self.enterContext(Cluster("old", "north", make=make)).members
-        from_old = login(old)
-        session = until("north accepts the old cookie", lambda: ask(north, from_old))["session"]
-        until("it is listed", lambda: session in sessions(north))
-        remembered = login(north, remember=True)
-        until("the old node accepts the new cookie", lambda: ask(old, remembered))
-        north.cli("session", "end", ADA, session)
-        until("it has ended on the old node", lambda: not ask(old, from_old))
-        for node in old, north:
-            node.stop()
-        for node in old, north:
-            node.start()
-        until("the old node is told again", lambda: not ask(old, from_old))
-        self.assertTrue(ask(old, remembered))

@@ -10,7 +10,6 @@ from case import ADA, PASSWORDS, message
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
-from support.laptop_case import old_member
 from support.plaintext import node_files
 from support.web_session import Browser
 
@@ -236,12 +235,3 @@ class OtherReleases(unittest.TestCase):
         node.cli("config", "set", "undo", "1")
         restart(later)
         self.assertEqual([get(node, "limits.recipients_week"), get(node, "undo")], ["7", "1"])
-
-    def test_an_older_node_is_named_and_passes_the_table_on(self):
-        makers = {"old": old_member, "north": Member, "south": Member}
-        cluster = self.enterContext(Cluster(*makers, make=lambda name: makers[name](name)))
-        old, north, south = cluster.members
-        cluster.cut(north, south)
-        self.assertIn("old.example.org has not reported", north.cli("config", "set", "limits.message_max", "1M").stderr)
-        until("south has it", lambda: size(south) == 1 << 20)
-        self.assertEqual(size(old), 50 << 20)

@@ -4,9 +4,7 @@ import random
 import unittest
 
 from case import ADA, message
-from node import NO_DNS, program
-from nodes import Cluster, ClusterCase, Member, until
-from support.old_releases import FORMAT_5, older_program
+from nodes import Cluster, ClusterCase, until
 
 
 class Sieve(ClusterCase):
@@ -38,23 +36,17 @@ class Sieve(ClusterCase):
 
 
 class LargeScripts(unittest.TestCase):
-    def test_a_script_of_1_mib_runs_on_every_node_once_all_are_upgraded(self):
+    def test_a_script_of_1_mib_runs_on_every_node(self):
         rules = "".join(f'if header :contains "Subject" "word{i:05}" {{ fileinto "Archive"; }}\r\n' for i in range(15_000))
         script = f'require "fileinto";\r\n{rules}'.ljust(1 << 20)
-        programs = {"old": older_program(FORMAT_5), "new": program()}
-        cluster = Cluster(*programs, make=lambda name: Member(name, posthorn=programs[name], settings=NO_DNS))
-        old, new = self.enterContext(cluster).members
+        north, south = self.enterContext(Cluster("north", "south")).members
 
         def put(text):
-            return new.cli("sieve", "put", ADA, "main", given=text, check=False)
+            return north.cli("sieve", "put", ADA, "main", given=text, check=False)
 
-        self.assertIn("a script over 64 KiB needs format 6", put(script).stderr)
-        old.stop()
-        old.posthorn = program()
-        old.start()
-        until("the format has changed", lambda: put(script).returncode == 0)
+        self.assertEqual(put(script).returncode, 0)
         self.assertIn("380 KiB when compressed", put("#" + random.Random(1).randbytes(400_000).hex()).stderr)
-        new.cli("sieve", "activate", ADA, "main")
-        until("both have it", lambda: old.cli("sieve", "get", ADA, check=False).stdout.splitlines() == script.splitlines())
-        old.deliver(message("word14999"))
-        until("it is filed", lambda: list(old.names(ADA, "Archive").values()) == ["word14999"])
+        north.cli("sieve", "activate", ADA, "main")
+        until("both have it", lambda: south.cli("sieve", "get", ADA, check=False).stdout.splitlines() == script.splitlines())
+        south.deliver(message("word14999"))
+        until("it is filed", lambda: list(south.names(ADA, "Archive").values()) == ["word14999"])

@@ -11,7 +11,8 @@ import unittest
 from case import ADA
 from nodes import Member, until
 from support.sealing import seal
-from support.thin_case import DAY_S, ThinCase, bodies, expunge, mail
+from support.snapshots import upgraded
+from support.thin_case import DAY_S, ThinCase, bodies, expunge
 
 SWEPT = 1_200_000  # bytes that a sweep finds worth freeing
 STEP_S = 40  # less than an idle link lasts
@@ -79,11 +80,13 @@ class Absence(ThinCase):
         self.assertNotIn("bodies-lost", self.north.log())
 
     def test_a_message_moved_offline_survives_its_conversion_to_parts(self):
-        whole = mail("old", SWEPT, attached=True)
-        self.begin(old_mail=whole)
-        until("the laptop lists it", lambda: "old" in self.laptop.names().values())
+        self.cluster = upgraded(self, "format-3/large", waits=True)
+        self.later, (self.north,) = self.cluster.later, self.cluster.members
+        self.add_laptop()
+        whole = bodies(self.north, "INBOX")[0]
+        until("the laptop lists it", lambda: "m0" in self.laptop.names().values())
         self.cluster.cut(self.north, self.laptop)
-        self.take_away("old")
+        self.take_away("m0")
         self.laptop.stop()
         self.assertTrue(has_blob(self.north, whole))
         self.north.cli("split")
@@ -92,7 +95,7 @@ class Absence(ThinCase):
         self.laptop.start()
         self.meet()
         until("the server reads it", lambda: bodies(self.north, "Archive") == [whole])
-        self.assertEqual(self.north.names(), {})
+        self.assertEqual(list(self.north.names().values()), ["m1", "m2", "m3"])
 
     def test_after_a_year_the_entry_is_expunged_and_the_user_told(self):
         self.begin()

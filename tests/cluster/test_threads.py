@@ -13,7 +13,6 @@ from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.corruption import damage_objects, object_id
 from support.jmap_client import Client, node_with_https
-from support.laptop_case import old_member
 from support.sending_node import Sender
 
 LARGE = base64.encodebytes(random.Random(1).randbytes(80_000)).decode().replace("\n", "\r\n")
@@ -209,19 +208,6 @@ class SeveralNodes(unittest.TestCase):
         self.assertEqual(jmap_threads(north), jmap_threads(south))
         self.assertEqual(jmap_threads(south)["one"], imap_threads(south)["a"])
         self.assertEqual(jmap_threads(south)["two"], imap_threads(south)["two"])
-
-    def test_an_older_node_carries_the_ids(self):
-        cluster = self.enterContext(Cluster("old", "north", "south",
-                                            make=lambda name: (old_member if name == "old" else Member)(name)))
-        old, north, south = cluster.members
-        cluster.cut(north, south)
-        old.deliver(mail("a"), reply("b", "a"))
-        cluster.settle(messages=2)
-        north.deliver(reply("c", "b"))
-        cluster.settle(messages=3)
-        old.do("MOVE", str(max(old.names())), "Archive")
-        cluster.settle(messages=3)
-        self.assertEqual(groups(imap_threads(south, "INBOX", "Archive")), ["a b c"])
 
     def test_an_offline_thin_node_finds_a_parent_without_its_body(self):
         cluster = self.enterContext(Cluster("north", "laptop", make=lambda name: Member(

@@ -9,10 +9,8 @@ import time
 import unittest
 
 from case import ADA, BOB, PASSWORDS
-from node import NO_DNS
 from nodes import Cluster, Member, until
 from support.corruption import damage_objects, object_id
-from support.old_releases import FORMAT_3, older_program
 from support.web_session import Browser
 
 CLEO = "cleo@example.org"
@@ -230,18 +228,3 @@ class DamagedRules(unittest.TestCase):
         self.assertEqual(send(node, "eve@spam.example", [ADA]), 250)
         self.assertIn("sender-rules-unreadable", node.log())
         self.assertIn("data-damaged", node.health())
-
-
-class OlderNode(unittest.TestCase):
-    def test_an_older_node_is_named_and_passes_rules_on(self):
-        def make(name):
-            return Member(name, posthorn=older_program(FORMAT_3), settings=NO_DNS) if name == "old" else Member(name)
-
-        with Cluster("old", "north", "south", make=make) as cluster:
-            old, north, south = cluster.members
-            cluster.wait_for_link(old, north)
-            cluster.cut(north, south)
-            self.assertEqual(unreached(trace(north)),
-                             {"old": "it runs an older release; upgrade it", "south": "it is not connected"})
-            north.cli("sender-rule", "block", "example.net")
-            until("south has the rule", lambda: rules(south))

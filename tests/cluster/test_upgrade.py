@@ -1,33 +1,30 @@
-"""The first release and this program in one cluster: nodes are upgraded one after another, some of them late."""
+"""The last release and this program in one cluster: nodes are upgraded one after another."""
 
 import base64
 import functools
 import pathlib
 import random
 import re
-import smtplib
 import sys
 import unittest
 
 sys.path.insert(1, str(pathlib.Path(__file__).resolve().parent.parent / "crash"))
 import kill9  # noqa: E402
 import kill_any  # noqa: E402
-from case import ADA, BOB, PASSWORDS, message  # noqa: E402
-from node import NO_DNS, free_ports, program  # noqa: E402
+from case import ADA, BOB, message  # noqa: E402
+from node import program  # noqa: E402
 from nodes import Cluster, Member, until  # noqa: E402
-from support.clock_offset import Later  # noqa: E402
-from support.old_releases import FIRST_RELEASE, FORMAT_2, FORMAT_4, FORMAT_5, NEWEST_FORMAT, older_program  # noqa: E402
-from support.sending_node import EVE, Sender, letter  # noqa: E402
-from support.web_session import code_of  # noqa: E402
+from support.corruption import git  # noqa: E402
+from support.old_mail import expunge  # noqa: E402
+from support.old_releases import older_program  # noqa: E402
+from support.snapshots import OldSite, first_state  # noqa: E402
 from test_apart import Client  # noqa: E402
 from test_believers import Believer  # noqa: E402
 
-WENT_ON = 30                    # messages that clients deliver or append until they have gone on
-PATIENCE_S = 31 * 24 * 60 * 60  # a laptop is waited for 30 days
-SLOW_LINK = 4_000_000           # bytes a second
+WENT_ON = 30           # messages that clients deliver or append until they have gone on
+SLOW_LINK = 4_000_000  # bytes a second
 LATE_ATTEMPTS = 4
-REFUSED = "upgrade that node; the mail that it accepted in the meantime is then replicated"
-REFUSED_BY_OLD = "update the older of the two"
+DORA = "dora@example.org"  # has a record of format 1, and has never logged in
 
 
 class Update(kill_any.Trial):
@@ -82,93 +79,41 @@ class Update(kill_any.Trial):
         self.settled = now
 
 
-class Upgrade(unittest.TestCase):
-    def setUp(self):
-        self.old, self.new = older_program(FIRST_RELEASE), program()
-
-    def enter(self, *names, users=None, old=None):
-        """Starts a cluster of the first release, or of another old program."""
-        old = old or self.old
-        self.cluster = self.enterContext(Cluster(*names, make=lambda name: Member(name, users=users, posthorn=old)))
-        return self.cluster.members
-
-    def laptop(self, inviter, users, posthorn):
-        """Adds a node that holds only these users."""
-        laptop = Member("laptop", users=users, posthorn=posthorn)
-        self.cluster.members.append(laptop)
-        self.cluster.join(laptop, inviter, grants=users)
-        return laptop
-
-    def run_as(self, member, posthorn):
-        member.stop()
-        member.posthorn = posthorn
-        member.start()
-
+class UpgradeCase(unittest.TestCase):
     def link(self, member):
         for other in self.cluster.inside:
             if other is not member:
                 self.cluster.heal_now(member, other)
 
     def update(self, member):
-        self.run_as(member, self.new)
+        member.stop()
+        member.posthorn = program()
+        member.start()
         self.link(member)
 
-    def format_at(self, member):
-        """Returns the node's format according to `cluster status`."""
-        told = member.cli("cluster", "status", check=False).stdout
-        return next(line for line in told.splitlines() if line.startswith("Mail is stored in format"))
 
-    def is_refused(self, new, old):
-        """Both sides report the refusal and its reason."""
-        there, here = new.links()[old.name], old.links()[new.name]
-        return there and here and REFUSED in there["state"] and REFUSED_BY_OLD in here["state"]
+class Upgrade(UpgradeCase):
+    def enter(self, *names, users=None):
+        """Starts a cluster of the last release."""
+        self.cluster = self.enterContext(Cluster(*names, make=functools.partial(Member, users=users, posthorn=older_program())))
+        return list(self.cluster.members)
 
-    def wait_for_the_newest_format(self, members):
-        until("all say that the format has changed", lambda: all("format-changed" in member.log() for member in members))
-        for member in members:
-            self.assertEqual(self.format_at(member), f"Mail is stored in format {NEWEST_FORMAT}.")
+    def add(self, member, inviter, grants=()):
+        self.cluster.members.append(member)
+        self.cluster.join(member, inviter, grants=grants)
+        return member
 
     def test_nodes_are_updated_one_at_a_time_while_clients_go_on(self):
         north, south = self.enter("north", "south", users=kill9.USERS)
-        self.laptop(north, kill9.USERS, self.old)
+        self.add(Member("laptop", users=kill9.USERS, posthorn=older_program()), north, grants=kill9.USERS)
         seed = random.SystemRandom().randrange(1 << 32)
         print(f"update: seed {seed}")
         trial = Update(self.cluster, seed)
         self.addCleanup(trial.close)
-        waiting = [member.name for member in self.cluster.members]
         for member in self.cluster.members:
             trial.work_beside(functools.partial(self.update, member), changed=member)
-            waiting.remove(member.name)
             self.check_directory(member, [north, south])
-            for name in waiting:
-                self.assertIn("Mail is stored in format 1, until these nodes are upgraded: ", self.format_at(north))
-                self.assertIn(f"{name}.example.org", self.format_at(north))
-        self.wait_for_the_newest_format(self.cluster.members)
-        trial.work_beside(lambda: None)
-        trial.check_stores()
-
-    def work_beside_old_peer(self, commit, number):
-        """Upgrades one of two nodes of a frozen format under load: both must write the same commits.  Returns the Update."""
-        make = functools.partial(Member, users=kill9.USERS, posthorn=older_program(commit), settings=NO_DNS)
-        self.cluster = self.enterContext(Cluster("north", "south", make=make))
-        north, _ = self.cluster.members
-        seed = random.SystemRandom().randrange(1 << 32)
-        print(f"format {number}: seed {seed}")
-        trial = Update(self.cluster, seed)
-        self.addCleanup(trial.close)
-        trial.work_beside(functools.partial(self.update, north), changed=north)
-        self.assertIn(f"Mail is stored in format {number}", self.format_at(north))
-        self.cluster.check_refs()
-        return trial
-
-    def test_the_program_of_format_4_writes_the_same_commits(self):
-        self.work_beside_old_peer(FORMAT_4, 4)
-
-    def test_the_last_release_works_beside_this_one_until_the_format_changes(self):
-        trial = self.work_beside_old_peer(FORMAT_5, 5)
-        north, south = self.cluster.members
-        trial.work_beside(functools.partial(self.update, south), changed=south)
-        self.wait_for_the_newest_format([north, south])
+            self.cluster.check_refs([north, south])
         trial.work_beside(lambda: None)
         trial.check_stores()
 
@@ -184,11 +129,9 @@ class Upgrade(unittest.TestCase):
             self.link(member)  # a new link is waited for again
         return self.fail(f"{member.name} never waits for the copy")
 
-    def test_large_mail_is_on_both_disks_before_the_format_changes(self):
+    def test_large_mail_is_on_both_disks(self):
         """The upgraded node is killed as soon as it has acknowledged, whether or not it is the mailbox's writer."""
-        make = functools.partial(Member, posthorn=older_program(FORMAT_5), settings=NO_DNS)
-        self.cluster = self.enterContext(Cluster("north", "south", make=make))
-        north, south = self.cluster.members
+        north, south = self.enter("north", "south")
         self.update(south)
         for proxy in self.cluster.between(north, south):
             proxy.rate = SLOW_LINK
@@ -202,7 +145,6 @@ class Upgrade(unittest.TestCase):
             self.assertTrue(north.do("FETCH", str(uid[0]), "(BODY.PEEK[])", user=user)[0][1].endswith(text))
             south.start()
             self.link(south)
-        self.assertIn("Mail is stored in format 5, until", self.format_at(south))
 
     def check_directory(self, updated, servers):
         """Checks that a newly created user can log in and receive mail at all nodes."""
@@ -211,141 +153,65 @@ class Upgrade(unittest.TestCase):
             member.deliver(message(f"at {member.name}"), user=user)
         self.cluster.settle([user], messages=len(servers), members=servers)
 
-    def test_a_laptop_that_stays_old_is_waited_for_for_a_month(self):
-        north, = self.enter("north")
-        laptop = self.laptop(north, {ADA: PASSWORDS[ADA]}, self.old)
-        north.deliver(message("before"))
-        self.cluster.settle(messages=1)
-        self.cluster.cut(north, laptop)
-        laptop.deliver(message("on the way"))
-        laptop.do("STORE", "1", "+FLAGS", "(\\Flagged)")
-        self.run_as(north, self.new)
-        until("only the laptop is waited for",
-              lambda: self.format_at(north) ==
-              "Mail is stored in format 1, until these nodes are upgraded: laptop.example.org.")
-        later = self.enterContext(Later())
-        north.serve_env |= later.env
-        self.run_as(north, self.new)
-        later.go_on(PATIENCE_S + 60)
-        self.wait_for_the_newest_format([north])
-        north.deliver(message("a month later"))
-        self.cluster.heal(north, laptop)
-        laptop.cli("cluster", "address", "north", self.cluster.address(laptop, north))
-        until("both sides refuse", lambda: self.is_refused(north, laptop))
-        laptop.deliver(message("refused, and kept"))
-        self.update(laptop)
-        self.cluster.settle(messages=4)
-        self.assertEqual(north.messages(ADA, "INBOX")[1][0], {b"\\Flagged"})
-        self.cluster.check_refs([north])
-
-    def test_a_node_is_without_a_lane_only_beside_an_old_one(self):
-        """Where lanes cannot be split, a laptop has one.  The node then refuses all mail, which must show in `status` and
-        `cluster status`."""
-        north, = self.enter("north")
-        laptop = self.laptop(north, {ADA: PASSWORDS[ADA]}, self.new)
-        north.deliver(message("before"))
-        self.cluster.settle(messages=1)
-        self.assertEqual(laptop.cli("status").returncode, 0)
-        laptop.stop()
-        self.assertIn("no unused UID range", laptop.cli("restored", check=False).stderr)
-        laptop.start()
-        until("it finds no other lane", lambda: "lane-not-changed" in laptop.log())
-        with self.assertRaises(smtplib.SMTPException):
-            laptop.deliver(message("no"))
-        for words in (["status"], ["cluster", "status"]):
-            told = laptop.cli(*words, check=False)
-            self.assertEqual(told.returncode, 1, told.stdout)
-            self.assertRegex(told.stdout, r"\nerror \[data-copied\]: .*\n.* once all nodes are upgraded")
-        self.update(north)
-        self.wait_for_the_newest_format([north, laptop])
-        until("it has a lane", lambda: laptop.cli("status", check=False).returncode == 0)
-        laptop.deliver(message("yes"))
-        self.cluster.settle(messages=2)
-
-    def test_old_and_new_programs_invite_each_other_until_the_format_changes(self):
+    def test_old_and_new_programs_invite_each_other(self):
         north, = self.enter("north")
         north.deliver(message("before"))
-        south, third, late = (Member(name, posthorn=posthorn)
-                              for name, posthorn in (("south", self.new), ("third", self.old), ("late", self.old)))
-        self.cluster.members += [south, third, late]
-        self.cluster.join(south, north)
-        self.cluster.join(third, south)
-        for member in (north, south, third):
+        south = self.add(Member("south"), north)
+        self.add(Member("third", posthorn=older_program()), south)
+        self.cluster.wait_for_first_copies()
+        for member in self.cluster.members:
             member.deliver(message(f"at {member.name}"))
         self.cluster.settle(messages=4)
-        for member in (north, third):
-            self.update(member)
-        self.wait_for_the_newest_format([north, south, third])
-        late.init()
-        late.start()
-        token = north.cli("cluster", "invite", "--address", self.cluster.address(late, north)).stdout.strip()
-        refused = late.cli("cluster", "join", token, check=False)
-        self.assertEqual(refused.returncode, 1)
-        self.assertIn("upgrade the new node, then join again", refused.stderr)
-        self.run_as(late, self.new)
-        late.cli("cluster", "join", "--address", self.cluster.address(north, late), token)
-        until("late has the mail", lambda: late.statuses() == north.statuses())
-        self.cluster.check_refs([north, south, third])
+        self.cluster.check_refs()
 
-    def test_what_format_3_notes_begins_when_all_can_read_it(self):
-        def saved(member):
-            """Returns, for each message in INBOX, whether its save date is known."""
-            with member.reading(ADA, readonly=True) as client:
-                return [b"NIL" not in part for part in client.uid("FETCH", "1:*", "(SAVEDATE)")[1]]
 
-        def append(member, subject):
-            with member.reading(ADA) as client:
-                client.append("INBOX", None, None, message(subject))
+class AccountsOfFormat1(UpgradeCase):
+    """The last release has taken a cluster of the first to format 6.  It converts an account only at its next change,
+    so Bob's is still of format 1.  Then one node is upgraded."""
 
-        north, south = self.enter("north", "south", old=older_program(FORMAT_2))
-        append(south, "old")
-        self.cluster.settle([ADA], messages=1)
-        self.update(north)
-        until("the new one has said what it can do", lambda: self.format_at(north) ==
-              "Mail is stored in format 2, until these nodes are upgraded: south.example.org.")
-        append(north, "at the new one")
-        append(south, "at the old one")
-        self.cluster.settle([ADA], messages=3)
-        self.assertEqual(saved(north), [False] * 3)
-        self.update(south)
-        self.wait_for_the_newest_format([north, south])
-        append(south, "new")
-        self.cluster.settle([ADA], messages=4)
-        for member in north, south:
-            self.assertEqual(saved(member), [False] * 3 + [True])
+    def setUp(self):
+        self.cluster = site = self.enterContext(OldSite("format-1/apart", posthorn=older_program()))
+        self.new, self.old = site.members
+        site.start(*site.members)
+        until("both have format 6", lambda: all("format-changed" in node.log() for node in site.members))
+        site.check_refs()
+        self.update(self.new)
+        for node in site.members:
+            node.users[DORA] = "secret"
+            node.cli("checkpoint")
+            self.assertNotRegex(git(node, "show", f"refs/mail/{BOB}:.home"), "(?m)^format ")
+        self.bobs = list(self.old.names(BOB).values())
 
-    def test_nothing_is_sent_while_the_first_release_could_not_read_the_queue(self):
-        north, south = self.enter("north", "south")
-        north.port["submission"] = free_ports(1)[0]
-        north.stop()
-        north.posthorn = self.new
-        north.write_conf()
-        self.update(north)
-        with self.assertRaises(smtplib.SMTPDataError) as refused:
-            Sender.send(north, letter("too early"), to=[BOB, EVE])
-        self.assertEqual(refused.exception.smtp_code, 451)
-        self.assertIn(b"upgrade all nodes to send mail", refused.exception.smtp_error)
-        north.cli("alias", "add", "club@example.org", EVE)
-        with smtplib.SMTP("127.0.0.1", north.port["smtp"], local_hostname="client.example") as client:
-            self.assertRaises(smtplib.SMTPDataError, client.sendmail, EVE, ["club@example.org"], message("to pass on"))
-        north.deliver(message("comes to both"))
-        self.cluster.settle([ADA, BOB], messages=1)
-        self.update(south)
-        self.wait_for_the_newest_format([north, south])
-        Sender.send(north, letter("in time"), to=[BOB])
-        until("the other node has it", lambda: list(south.names(BOB).values()) == ["in time"])
+    def check_merged(self, bobs, doras):
+        self.cluster.settle([BOB], messages=len(bobs))
+        self.cluster.settle([DORA], messages=len(doras))
+        self.cluster.check_refs()
+        for node in self.cluster.members:
+            self.assertCountEqual(node.names(BOB).values(), bobs)
+            self.assertCountEqual(node.names(DORA).values(), doras)
+            self.assertEqual(first_state(node, DORA), self.cluster.expected["first_state"])
+            self.assertNotRegex(node.log(), "mail-retained|protocol violation")
+            self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
 
-    def test_an_old_program_keeps_what_it_does_not_know_of_users(self):
-        def wait_for_directory():
-            until("both have one directory", lambda: north.refs()[0] == south.refs()[0])  # refs/cluster
+    def change_in_turn(self, *nodes):
+        subjects = []
+        for node in nodes * 2:
+            subjects.append(f"number {len(subjects)}")
+            for user in BOB, DORA:
+                node.deliver(message(subjects[-1]), user=user)
+            self.check_merged(self.bobs + subjects, subjects)
 
-        north, south = self.enter("north", "south", old=older_program(FORMAT_2))
-        self.update(north)
-        north.cli("user", "set", ADA, "--admin", "on")
-        secret = north.cli("second-factor", "on", ADA).stdout.split()[0]
-        north.cli("second-factor", "on", ADA, code_of(secret))
-        wait_for_directory()
-        south.cli("passwd", ADA, "--password-stdin", given="another\n")
-        wait_for_directory()
-        self.assertEqual(north.cli("second-factor", "show", ADA).stdout, "on\n")
-        self.assertIn(f"{ADA} (admin)", north.cli("user", "list").stdout)
+    def test_the_new_program_makes_the_first_change(self):
+        self.change_in_turn(self.new, self.old)
+
+    def test_the_old_program_makes_the_first_change(self):
+        self.change_in_turn(self.old, self.new)
+
+    def test_both_make_it_in_a_partition(self):
+        self.cluster.cut(self.new, self.old)
+        for node, subject in zip(self.cluster.members, self.bobs, strict=False):
+            for user in BOB, DORA:
+                node.deliver(message(f"at {node.name}"), user=user)
+            expunge(node, node.uid_of(subject, BOB), user=BOB)
+        self.cluster.heal_now(self.new, self.old)
+        self.check_merged([*self.bobs[2:], "at north", "at south"], ["at north", "at south"])

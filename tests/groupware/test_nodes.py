@@ -3,13 +3,10 @@
 import unittest
 
 from case import ADA
-from node import NO_DNS
-from nodes import Cluster, until
+from nodes import until
 from support.bucket_case import BucketCase, restart, settle
 from support.dav import event
 from support.dav_cluster import DavMember, client, conflict_notices, converge, dav_cluster, edit, lines
-from support.old_mail import upgrade
-from support.old_releases import FORMAT_5, older_program
 from support.rollback import roll_back, take_image
 from support.thin_case import NO_BODIES, hold_status
 
@@ -71,23 +68,6 @@ class Durability(unittest.TestCase):
         self.cluster.heal_now(self.north, self.south)
         until("only the new link works", lambda: all(
             [client(node, ADA).fetch_link(one).status for one in (link, busy)] == [404, 200] for node in self.cluster.members))
-
-
-class OlderNode(unittest.TestCase):
-    def test_calendars_can_be_written_once_the_last_node_is_upgraded(self):
-        old = older_program(FORMAT_5)
-        with Cluster("north", "south", make=lambda name: DavMember(name, posthorn=old, settings=NO_DNS)) as cluster:
-            north, south = cluster.members
-            upgrade(north)
-            dav = client(north, ADA)
-            self.assertEqual(dav.etags(dav.calendar), {})
-            refused = dav.put(dav.calendar + "a.ics", event("a"), check=False)
-            self.assertEqual(refused.status, 503)
-            self.assertIn(b"once all nodes are upgraded", refused.body)
-            dav.request("POST", dav.calendar, "", query="publish").expect(503)
-            upgrade(south)
-            until("it is stored", lambda: dav.put(dav.calendar + "a.ics", event("a"), check=False).status == 201)
-            self.assertEqual(converge(cluster.members, ADA, dav.calendar), {"a.ics": event("a")})
 
 
 class Laptop(unittest.TestCase):

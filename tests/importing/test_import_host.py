@@ -15,10 +15,9 @@ import tempfile
 import unittest
 
 from case import CLIENT_S, NodeCase, message, needs, run_client
-from node import NO_DNS, Node, program
-from nodes import Cluster, Member, until
+from node import Node, program
+from nodes import until
 from support import dovecot
-from support.old_releases import FORMAT_5, older_program
 
 HASH = "$5$salt$Z53mUeBd1FD3BCXniQAKlosKR1TVX//XeOAsVuGMwG5"  # of "old"
 FILING = 'require ["fileinto", "mailbox"];\nfileinto :create "Filed";\n'
@@ -230,12 +229,6 @@ class Cpanel(HostCase):
         self.bring("cpanel", self.home, code=1)
         self.assert_refused("cy+di")
         self.deliver(message("discarded"), f"spam-trap@{self.domain}")
-
-    def test_a_rule_that_an_older_member_prevents_is_named_and_no_error(self):
-        programs = {"north": older_program(FORMAT_5)}
-        write(self.forwarders, f"gone@{self.domain}: :fail: left us\n")
-        with Cluster("north", "south", make=lambda name: Member(name, posthorn=programs.get(name), settings=NO_DNS)) as cluster:
-            self.assert_named(self.bring("cpanel", self.home, node=cluster.members[1]), "needs format 6")
 
     def test_unknown_files_and_settings_are_named(self):
         own = (self.etc / "novel", self.etc / "ada/unheard", self.home / "etc/.ada.hold", self.home / ".spamassassinboxenable")

@@ -2,24 +2,24 @@
 
 import unittest
 
-from node import NO_DNS, Node, program
-from support.imap_provider import FromProvider
+from case import ADA, BOB
+from node import claim, release
+from nodes import until
+from support.imap_provider import FromProvider, Provider, serving
 from support.import_case import rows
-from support.old_releases import FORMAT_3, older_program
+from support.snapshots import upgraded
 
 
-class Accounts(FromProvider):
+class Identity(FromProvider):
     def setUp(self):
         super().setUp()
         self.old.accounts["info"] = {"INBOX": [1, 2]}
 
-    def file_away(self, mailbox="INBOX"):
+    def file_away(self):
         client = self.imap(self.user)
-        self.select(client, mailbox)
+        self.select(client)
         self.ok(client.uid("MOVE", "1:*", "Archive"))
 
-
-class Identity(Accounts):
     def test_equal_uids_and_dates_of_two_accounts(self):
         self.bring()
         for name in "info", "ada", "info":
@@ -71,26 +71,24 @@ class Identity(Accounts):
         self.assertEqual(self.old.served, served)
 
 
-class AfterUpgrade(Accounts):
+class AfterUpgrade(FromProvider):
+    """The old release has imported the account "ada" twice, and the mail of its INBOX was filed away: for Ada with
+    `--folder Old`, which she has renamed to Mine, and for Bob without."""
+
     @classmethod
     def setUpClass(cls):
-        cls.older = older_program(FORMAT_3)
+        """Each test has a node of its own."""
 
     def setUp(self):
-        self.node = self.enterContext(Node(posthorn=self.older, settings=NO_DNS))
-        super().setUp()
-        self.old.accounts["ada"]["Work"] = [5, 6]
-
-    def run_program(self, posthorn):
-        self.node.stop()
-        self.node.posthorn = posthorn
-        self.node.start()
+        site = upgraded(self, "format-3/imported")
+        self.node, port = site.members[0], site.expected["port"]
+        until("the provider's former port is free", lambda: claim(port))
+        self.addCleanup(release, [port])
+        self.old = self.enterContext(serving(Provider(port)))
+        self.old.accounts = {"ada": {"INBOX": [1, 2, 3], "Work": [5, 6]}, "info": {"INBOX": [1, 2]}}
 
     def test_the_same_command_goes_on(self):
-        self.bring("--folder", "Old")
-        self.file_away("Old")
-        self.ok(self.imap(self.user).rename("Old", "Mine"))
-        self.run_program(program())
+        self.user = ADA
         self.old.accounts["ada"] = {"INBOX": [1, 2, 3, 4], "Work": [6]}
         served = self.old.served
         for new in 1, 0:
@@ -100,9 +98,7 @@ class AfterUpgrade(Accounts):
         self.assertEqual(self.old.served, served + 1)
 
     def test_a_new_target_and_a_new_account(self):
-        self.bring()
-        self.file_away()
-        self.run_program(program())
+        self.user = BOB
         self.assertEqual(rows(self.bring("--folder", "Copy"))["INBOX"], (3, 3, 3, 0, 0))
         self.assertEqual(rows(self.bring(name="info")), {"INBOX": (2, 2, 2, 0, 0)})
         self.assertEqual(rows(self.bring("--follow")), {"INBOX": (3, 0, 0, 3, 0), "Work": (2, 2, 0, 0, 0)})

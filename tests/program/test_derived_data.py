@@ -4,17 +4,16 @@ import json
 import unittest
 
 from case import ADA, BOB, message
-from nodes import Cluster, Member, until
-from support.old_mail import upgrade
-from support.old_releases import FORMAT_3, older_program
+from nodes import Cluster, until
+from support.snapshots import upgraded
 
 # Without repetitions, so that they stay legible in compressed summaries.
 PURGED, KEPT, BOBS = "qv7xk2wz9j", "m4hy8cb3fg", "t6rp5dn1su"
 
 
 class DerivedData(unittest.TestCase):
-    def start(self, make=Member):
-        self.node = self.enterContext(Cluster("north", make=make)).members[0]
+    def start(self):
+        self.node = self.enterContext(Cluster("north")).members[0]
         self.node.deliver(message(PURGED), message(KEPT))
         self.node.deliver(message(BOBS), user=BOB)
         self.wait_for_index(3)
@@ -74,9 +73,8 @@ class DerivedData(unittest.TestCase):
         self.assertEqual(self.node.do("SEARCH", "TEXT", BOBS, user=BOB), [b"1"])
 
     def test_the_caches_of_an_older_release_are_replaced(self):
-        self.start(lambda name: Member(name, posthorn=older_program(FORMAT_3)))
-        envelopes = self.node.do("FETCH", "1:*", "(ENVELOPE BODYSTRUCTURE)")
-        upgrade(self.node)
+        site = upgraded(self, "format-3/lenient")
+        self.node, envelopes = site.members[0], [line.encode() for line in site.expected["envelopes"]]
         self.wait_for_index(3)
         segments = (self.node.data / "search").glob("*/*-*")
         self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC6"] * 2)

@@ -5,9 +5,7 @@ import imaplib
 import unittest
 
 from case import ADA, NodeCase
-from nodes import Member
-from support.old_mail import upgrade
-from support.old_releases import FORMAT_3, older_program
+from support.snapshots import upgraded
 
 # "battery staple", by `openssl passwd -6` and in a salted SHA-256
 CRYPT = "{SHA512-CRYPT}$6$saltsalt$CYKCUk3wfgAfOLU1N7LBdAOcnz7MHa8PPC6Qvzg2SE3emUjQnShp9I47xqbIijxhGRW/PXlgS02HgDVtAuivQ/"
@@ -43,11 +41,9 @@ class Hashes(NodeCase):
         self.assertEqual(self.log_in("battery staple"), "OK")
 
     def test_a_costly_hash_that_an_older_version_has_stored_is_a_health_finding(self):
-        node = self.enterContext(Member("old", posthorn=older_program(FORMAT_3)))
-        node.cli("passwd", ADA, "--hash-stdin", given=CRYPT.replace("$6$", "$6$rounds=1000001$") + "\n")
-        upgrade(node)
-        self.assertEqual(node.health()["password-hash-refused"]["subject"], ADA)
-        node.cli("passwd", ADA, "--password-stdin", given="a new one\n")
+        node, = upgraded(self, "format-3/lenient").members
+        self.assertEqual(node.health()["password-hash-refused"]["subject"], "cleo@example.org")
+        node.cli("passwd", "cleo@example.org", "--password-stdin", given="a new one\n")
         self.assertNotIn("password-hash-refused", node.health())
 
 

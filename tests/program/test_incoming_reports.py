@@ -13,7 +13,6 @@ from nodes import Cluster, Member, until
 from support.aggregate_reports import DAY, NODE_IP, POSTMASTER, Key, dmarc_xml, record, report_mail, tls_json, zipped
 from support.clock_offset import Later
 from support.dns_server import DnsServer
-from support.laptop_case import old_member
 
 OURS = ("example.org", "alarm.example", "vote.example", "tls.example", "many.example", "flood.example")
 TLS_HEADER = [("TLS-Report-Domain", "example.org")]
@@ -252,14 +251,3 @@ class OtherNodes(Case):
         self.addCleanup(self.later.set_wrong, 0)
         self.send(report_mail(dmarc_xml(record("203.0.113.2", 1)), reporter="spf.example"), signer=None, sender="a@spf.example")
         self.assertEqual(self.delivered(), before + 1)
-
-
-class OlderNode(Case):
-    def test_an_older_node_passes_reports_on(self):
-        makers = {"old": old_member, "north": Member, "south": Member}
-        cluster = self.enterContext(Cluster(*makers, make=lambda name: makers[name](name)))
-        _, north, south = cluster.members
-        cluster.cut(north, south)
-        with smtplib.LMTP("127.0.0.1", north.port["lmtp"]) as client:
-            client.sendmail("", [POSTMASTER], report_mail(dmarc_xml(record("203.0.113.1", 7))))
-        until("south has it", lambda: [row["count"] for row in self.shown(node=south)["dmarc"]] == [7])

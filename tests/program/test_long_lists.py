@@ -7,7 +7,6 @@ from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.corruption import damage_objects, git, object_id
 from support.large_site import write_users
-from support.old_releases import FORMAT_3, older_program
 from test_many_mailboxes import Pipeline
 
 USERS, FOLDERS = 600, 150
@@ -105,17 +104,4 @@ class TwoNodes(unittest.TestCase):
         self.assertEqual({"both", "north", "seven", "f1", "f7"} & set(there.names("*")), {"both", "north", "seven"})
         self.assertEqual({"seven", "f1"} & set(here.names("*", "LSUB")), {"seven"})
         self.assertEqual(["new@" in user_list(north), "user00001@" in user_list(south)], [True, False])
-        cluster.check_refs()
-
-    def test_lists_stay_plain_beside_an_older_node(self):
-        def make(name):
-            return LargeMember(name, posthorn=older_program(FORMAT_3)) if name == "north" else Member(name)
-
-        cluster = self.enterContext(Cluster("north", "south", make=make))
-        north, south = cluster.members
-        fill(self, south)
-        south.cli("user", "remove", "user00001@example.org")
-        until("north has it all", lambda: south.statuses() == north.statuses() and user_list(south) == user_list(north))
-        self.assertIn("f7", listed(south, HOME))
-        self.assertIn(ADA, listed(south, "refs/cluster:users"))
         cluster.check_refs()

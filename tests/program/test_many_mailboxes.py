@@ -5,9 +5,8 @@ import socket
 import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
-from nodes import Cluster, Member, until
+from nodes import Cluster, until
 from support.jmap_client import Client, node_with_https
-from support.old_releases import FORMAT_3, older_program
 
 MANY = 220
 
@@ -141,13 +140,10 @@ class OneNode(unittest.TestCase):
         self.assertLess(self.imap.clock() - before, 20)
 
 
-class WithAnOlderNode(unittest.TestCase):
+class Replicated(unittest.TestCase):
     def test_batches_replicate_and_merge(self):
-        def make(name):
-            return Member(name, posthorn=older_program(FORMAT_3)) if name == "south" else Member(name)
-
-        cluster = self.enterContext(Cluster("south", "north", make=make))  # a cluster that north founded would have format 4
-        south, north = cluster.members
+        cluster = self.enterContext(Cluster("north", "south"))
+        north, south = cluster.members
         here = Pipeline(self, north)
         here.fill()
         until("south has the mailboxes", lambda: south.statuses() == north.statuses())

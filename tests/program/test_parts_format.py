@@ -1,19 +1,18 @@
 """A message in parts is the same message to clients, and stock git can still read it."""
 
+import hashlib
 import json
 import pathlib
 import re
 import subprocess
 import textwrap
-import time
 import unittest
 
 from case import ADA, BOB, PASSWORDS, message, odd_messages
-from node import NO_DNS, program
 from nodes import Member, until
 from support.attachments import SHAPES, append, attachment, bodies, encoded, with_attachment
 from support.corruption import git
-from support.old_releases import FORMAT_3, older_program
+from support.snapshots import RELEASED, upgraded
 from support.spam_samples import seen
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "internals" / "format.md"
@@ -36,6 +35,15 @@ def large_messages():
     ]
 
 
+def sample_messages():
+    return [*large_messages(), message("small"), *odd_messages().values()]
+
+
+def fetched(node):
+    with node.reading(readonly=True) as client:
+        return [repr(part) for part in client.uid("FETCH", "1:*", "(EMAILID RFC822.SIZE BODYSTRUCTURE ENVELOPE)")[1]]
+
+
 def recipe():
     section = PAGE.read_text().partition("\n### Messages in parts\n")[2]
     return textwrap.dedent(re.search(r"^    message\(\) \{$.*?^    \}$", section, re.MULTILINE | re.DOTALL)[0])
@@ -45,7 +53,7 @@ class Parts(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.large = large_messages()
-        cls.messages = [*cls.large, message("small"), *odd_messages().values()]
+        cls.messages = sample_messages()
         cls.node = cls.enterClassContext(Member("north", USERS))
         for one in cls.messages:
             append(cls.node, one)
@@ -66,16 +74,9 @@ class Parts(unittest.TestCase):
         return re.findall(r"^\d+ (\w+) (\w+)\t\S*/(\w{8}\.[^/\n]*)$", listing, re.MULTILINE)
 
     def test_clients_see_what_they_saw_in_format_3(self):
-        old = self.enterContext(Member("old", USERS, posthorn=older_program(FORMAT_3), settings=NO_DNS))
-        for one in self.messages:
-            append(old, one)
-        shown = []
-        for node in self.node, old:
-            with node.reading(readonly=True) as client:
-                shown.append(client.uid("FETCH", "1:*", "(EMAILID RFC822.SIZE BODYSTRUCTURE ENVELOPE)"))
-        self.assertEqual(shown[0], shown[1])
-        self.assertEqual(shown[0][0], "OK")
-        self.assertTrue(bodies(self.node) == bodies(old))
+        then = json.loads((RELEASED / "format-3/shapes/expected.json").read_text())
+        self.assertEqual(fetched(self.node), then["fetched"])
+        self.assertEqual([hashlib.sha256(body).hexdigest() for body in bodies(self.node)], then["bodies"])
 
     def test_the_recipe_of_the_format_page_reassembles_messages_in_a_clone(self):
         clone = self.node.folder / "clone"
@@ -101,24 +102,13 @@ class Writers(unittest.TestCase):
         return git(node, "ls-tree", "-r", "--name-only", f"refs/mail/{user}")
 
     def test_idle_accounts_of_format_3_get_parts_by_import_and_on_a_stopped_node(self):
-        node = self.enterContext(Member("north", dict(PASSWORDS), posthorn=older_program(FORMAT_3), settings=NO_DNS))
-        mail = with_attachment("old", FILE)
-        for user in ADA, BOB:
-            append(node, mail, user)
-        then = int(time.time()) + 1
-        until("that time is past", lambda: time.time() > then + 1)
-        node.do("STORE", "1", "+FLAGS", "(\\Deleted)")
-        node.do("EXPUNGE", "1")
-        node.stop()
-        node.posthorn = program()
-        node.start()
-        until("format 4 begins", lambda: json.loads(node.cli("cluster", "status", "--json", check=False).stdout)["format"] >= 4)
+        site, mail = upgraded(self, "format-3/idle"), with_attachment("old", FILE)
+        node, = site.members
         (node.folder / "Imported").mkdir()
         (node.folder / "Imported" / "one.eml").write_bytes(mail)
         node.cli("import", "eml", str(node.folder / "Imported"), "--user", BOB)
         node.stop()
-        node.cli("restore", ADA, "--at", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(then)), "--folder", "INBOX",
-                 "--into", "Back")
+        node.cli("restore", ADA, "--at", site.expected["before_expunge"], "--folder", "INBOX", "--into", "Back")
         node.start()
         for user, mailbox in (ADA, "Back"), (BOB, "Imported"):
             self.assertRegex(self.names(node, user), rf"(?m)^{mailbox}/.*/002,S={len(FILE)},W=76$")

@@ -15,11 +15,12 @@ sys.path.insert(1, str(TESTS / "clients"))
 from case import ADA, BOB, CLIENT_S, message  # noqa: E402
 from support import dav_cluster  # noqa: E402
 from support.backups import Place, begin_from  # noqa: E402
-from support.old_releases import FIRST_RELEASE  # noqa: E402
 from support.s3_servers import Garage  # noqa: E402
-from support.snapshots import ArchivedCluster, collections, told  # noqa: E402
+from support.snapshots import ArchivedCluster, OldSite, collections, first_state, old_sites, told  # noqa: E402
 from test_scram import Exchange, authenticate  # noqa: E402
 
+FIRST_RELEASE = "e6ea67489ec9da75a5b73a555bff9f63b4938943"
+FORMAT_FILE, RAISED = "posthorn-format", "posthorn store 6\n"
 NEW_FLAGS = {b"\\Flagged", b"$New"}
 
 
@@ -161,6 +162,43 @@ class Released(unittest.TestCase):
     def test_a_cluster_that_was_apart(self):
         self.try_all("two")
 
+    def test_nodes_that_have_not_merged_open_alone_and_go_on_together(self):
+        for name in old_sites("apart"):
+            with self.subTest(name), OldSite(name) as site:
+                site.sever(*site.members)
+                site.start(*site.members)
+                for node in site.members:
+                    self.check_shown(node, site.expected | site.expected["apart"][node.name])
+                    self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
+                site.heal_now(*site.members)
+                site.settle(site.members[0].users)
+                self.go_on(site)
+
+    def test_a_user_who_has_never_logged_in_gets_the_first_state_that_the_release_made(self):
+        for name in old_sites("apart"):
+            with self.subTest(name), OldSite(name) as site:
+                north = site.members[0]
+                site.start(north)
+                north.deliver(message("first"), user="dora@example.org")
+                self.assertEqual(first_state(north, "dora@example.org"), site.expected["first_state"])
+
+    def test_the_first_start_or_change_keeps_older_programs_out(self):
+        for act in lambda node: node.start(), lambda node: node.cli("domain", "add", "example.net"):
+            with OldSite("format-1/one") as site:
+                node, = site.members
+                act(node)
+                self.assertEqual((node.data / FORMAT_FILE).read_text(), RAISED)
+
+    def test_a_lost_or_torn_format_file_is_rebuilt(self):
+        with OldSite("format-3/one") as site:
+            node, = site.members
+            site.start(node)
+            for harm in pathlib.Path.unlink, lambda file: file.write_text(RAISED[:11]):
+                node.stop()
+                harm(node.data / FORMAT_FILE)
+                node.start()
+                self.assertEqual((node.data / FORMAT_FILE).read_text(), RAISED)
+
     def test_a_node_that_was_killed(self):
         self.try_all("killed")
 
@@ -215,7 +253,7 @@ class Released(unittest.TestCase):
                     self.assertIn("no damage found\n", node.cli("fsck").stdout)
 
     def test_the_backups_of_a_release_are_restored(self):
-        for folder, expected, users in archives("parts") + archives("placed") + archives("office"):
+        for folder, expected, users in archives("backup") + archives("parts") + archives("placed") + archives("office"):
             with self.subTest(str(folder.relative_to(TESTS))):
                 place = Place(self)
                 for file in (folder / "backup").iterdir():
@@ -229,3 +267,8 @@ class Released(unittest.TestCase):
                                        for seen in (shown["users"][user], then)))
                 if "collections" in expected:
                     self.assertEqual(texts_of(collections(node)), texts_of(expected["collections"]))
+                self.assertEqual((node.data / FORMAT_FILE).read_text(), RAISED)
+                before = node.messages(ADA, "INBOX")
+                node.deliver(message("after the restore"))
+                self.assertEqual(list(node.messages(ADA, "INBOX").items())[:-1], list(before.items()))
+                self.assertEqual(node.cli("fsck").stdout, "no damage found\n")

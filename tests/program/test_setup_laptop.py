@@ -9,8 +9,7 @@ import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from node import program
-from nodes import Cluster, Member, until
-from support.old_releases import FORMAT_3, older_program
+from nodes import Cluster, until
 from support.systemd_host import new_machine
 
 BUILD = pathlib.Path(program()).resolve().parent.parent
@@ -24,13 +23,13 @@ def invite(server):
 class UnderSystemd(unittest.TestCase):
     """The server shares the laptop's network namespace."""
 
-    def start(self, **server_options):
+    def start(self):
         self.machine = self.enterContext(new_machine())
         self.machine.install(BUILD)
         self.machine.run("id posthorn || useradd --system --user-group --home-dir /var/lib/posthorn posthorn")
         self.machine.run("hostname ThinkPad")
         self.enterContext(self.machine.inside())
-        self.north = self.enterContext(Cluster("north", make=lambda name: Member(name, **server_options))).members[0]
+        self.north = self.enterContext(Cluster("north")).members[0]
         self.north.deliver(message("before"))
 
     def set_up(self, words):
@@ -78,10 +77,9 @@ class UnderSystemd(unittest.TestCase):
         self.north.stop()
         until(lambda: f"the laptop is offline, and no more: {self.findings()}", lambda: self.findings() == {"offline"})
 
-    def test_with_an_older_server_and_a_port_in_use(self):
-        self.start(posthorn=older_program(FORMAT_3))
+    def test_with_a_port_in_use(self):
+        self.start()
         self.enterContext(socket.create_server(("127.0.0.1", 143)))
         self.imap_port = 1143
         said = self.set_up(f"--join {invite(self.north)} --name laptop.example.org")
-        self.assertIn("again, for a laptop", said)
         self.assertIn("make it thin", said)

@@ -11,13 +11,12 @@ import unittest
 import urllib.error
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
-from node import Node, program
+from node import Node
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.corruption import git
 from support.jmap_client import Client
-from support.old_releases import FORMAT_3, older_program, stay_in_format_3
 from support.waiting_case import POOL_THREADS
 
 PACK_SIZE = 256 << 10
@@ -52,9 +51,9 @@ def metric(node, name):
         connection.close()
 
 
-def restart(node, settings, posthorn):
+def restart(node, settings):
     node.stop()
-    node.settings, node.posthorn = settings, posthorn
+    node.settings = settings
     node.write_conf()
     node.start()
 
@@ -64,23 +63,18 @@ def limited(name, **more):
 
 
 class Packs(unittest.TestCase):
-    def test_the_pack_of_an_older_release_is_split_and_stays_readable(self):
-        current, older = program(), older_program(FORMAT_3)
-        node = self.enterContext(Cluster("north", make=lambda name: Member(name, posthorn=older))).members[0]
+    def test_a_pack_that_is_too_large_is_split_and_stays_readable(self):
+        node = self.enterContext(Cluster("north")).members[0]
         node.deliver(*map(incompressible, range(MESSAGES)))
         node.cli("checkpoint")
         self.assertGreater(max(until("the packs are listed", lambda: packs(node)).values()), 4 * PACK_SIZE)
         before = node.mailboxes()
-        stay_in_format_3(node)
-        restart(node, LIMITS, current)
+        restart(node, LIMITS)
         wait_for_small_packs(node)
         self.assertEqual(node.mailboxes(), before)
         node.cli("checkpoint")
         node.stop()
         git(node, "fsck", "--strict", "--full")
-        restart(node, "", older)
-        self.assertEqual(node.mailboxes(), before)
-        node.cli("fsck")
 
     def test_a_purge_leaves_other_packs_of_messages_alone(self):
         node = self.enterContext(Cluster("north", make=limited)).members[0]

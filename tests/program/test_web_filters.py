@@ -4,11 +4,10 @@ import base64
 import unicodedata
 import unittest
 
-from case import ADA, BOB
+from case import BOB
 from jmap.test_jmap_settings import pages
-from nodes import Cluster, Member, until
+from nodes import Cluster, until
 from support.jmap_client import Client, node_with_https
-from support.old_releases import FORMAT_3, older_program
 
 HOSTILE = 'x"; discard; # ${1} \\ *?'
 # As the pages of version 0.1.0 wrote it.
@@ -117,12 +116,3 @@ class Filters(unittest.TestCase):
         self.node.cli("sieve", "activate", self.user, "Rules")
         self.node.deliver(mail("today", sender="news@example.net"), user=self.user)
         self.assertEqual(flags_by_subject(self.node, self.user, "News"), {"today": {"\\Seen"}})
-
-
-class OlderNode(unittest.TestCase):
-    def test_it_runs_the_filters(self):
-        with Cluster("north", make=lambda name: Member(name, posthorn=older_program(FORMAT_3))) as cluster:
-            node = cluster.members[0]
-            install(node, ADA, [rule([when("from", "is", "MÜLLER"), when("body", "lacks", "x")], "label:work", "move:Work")])
-            node.deliver(mail("one", sender=f"{encoded('Müller')} <m@example.net>"))
-            self.assertEqual(flags_by_subject(node, ADA, "Work"), {"one": {"work"}})

@@ -44,7 +44,7 @@ def cover(given: Collection[str], candidates: Collection[str], coverage: Mapping
 
 def files() -> set[str]:
     given = {name for names in catalog.read_lists(FEATURES).values() for name in names}
-    # On a new machine, each older release takes a minute or two to build.
+    # On a new machine, the last release takes some minutes to build.
     slow = References(catalog.ROOT).scripts_with("tests/support/old_releases.py")
     candidates = [name for name in catalog.files() if f"tests/{name}.py" not in slow]
     return cover(given, candidates, catalog.read_coverage(), catalog.read_costs())

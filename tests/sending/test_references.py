@@ -8,11 +8,11 @@ import time
 import unittest
 
 from case import ADA, BOB, PASSWORDS, message
-from node import NO_DNS, program
-from nodes import Cluster, Member, until
+from node import NO_DNS
+from nodes import Cluster, until
 from support.corruption import git
-from support.old_releases import FORMAT_6, older_program
 from support.sending_node import EVE, Sender
+from support.snapshots import upgraded
 from support.web_session import Browser
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
@@ -282,19 +282,11 @@ class TwoServers(Office):
 
 
 class StoredByRelease11(Office):
-    def make(self, name):
-        return Member(name, posthorn=older_program(FORMAT_6), settings=NO_DNS)
+    def setUp(self):
+        self.node, = upgraded(self, "format-6/former").members
 
     def test_forwards_and_copies_end_and_the_rest_is_reported(self):
-        node, leaver = self.node, self.cluster.add_user("lea@example.org")
-        self.name_dee()
-        node.cli("device", "add", "fax", "--ip", "192.0.2.9", "--from", leaver)
-        node.cli("user", "leave", leaver)
-        node.cli("user", "remove", "--with-mail", DEE)
-        self.cluster.add_user(DEE)
-        node.stop()
-        node.posthorn = program()
-        node.start()
+        node, leaver = self.node, "lea@example.org"
         self.bring("private", BOB)
         until("the copy is held", lambda: [to["state"] for each in self.json("queue", "list") for to in each["to"]] == ["held"])
         self.assertEqual(self.subjects(DEE), set())

@@ -12,13 +12,12 @@ import smtplib
 import unittest
 
 from case import ADA, BOB, PASSWORDS
-from node import free_ports, program
+from node import free_ports
 from nodes import Cluster, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.dns_server import DnsServer
 from support.https_server import ALLOW
-from support.old_releases import FORMAT_3, older_program
 from support.relay import Relay
 from support.sending_node import EVE, Sender, letter
 from support.web_session import Browser
@@ -382,35 +381,6 @@ class Nodes(unittest.TestCase):
         new, _ = begin_from(self, str(place.folder), place.key, env=self.receiver.env)
         bring(new, letter("restored"), "tickets@example.org")
         self.assertTrue(self.hook.wait_for(1).is_signed_by(secret_of(north, self.hook)))
-
-    def test_an_older_node_defers_the_mail_until_it_is_upgraded(self):
-        def run(node, posthorn):
-            node.stop()
-            node.posthorn, node.settings = posthorn, ALLOW if posthorn == program() else ""
-            node.write_conf()
-            node.start()
-
-        old, relay = older_program(FORMAT_3), self.enterContext(Relay())
-        cluster = self.enterContext(Cluster("north", make=functools.partial(Sender, posthorn=old, serve_env=self.receiver.env)))
-        north, laptop = cluster.members[0], Sender("laptop", posthorn=old)
-        south = Sender("south", posthorn=old, serve_env=self.receiver.env)
-        cluster.members += [laptop, south]
-        cluster.join(laptop, north, grants=[ADA])  # it keeps the cluster in the format of the older release
-        run(north, program())
-        north.add_route("out", relay.port)
-        north.cli("route", "use", "--via", "out")
-        north.cli("alias", "add", "tickets@example.org", self.hook.url)
-        cluster.join(south, north)
-        self.assertIn("south.example.org has not reported", north.cli("webhook", "add", self.hook.url, check=False).stderr)
-        until("south has the routes", lambda: "webhook.invalid" in south.cli("route", "list").stdout)
-        until("the laptop has the alias", lambda: "@webhook.invalid" in laptop.cli("alias", "list").stdout)
-        bring(south, letter("waits"), "tickets@example.org")
-        until("south defers it", lambda: [to for to in south.queued() if to["tries"]])
-        until("north warns", lambda: "webhook-old-node" in north.health())
-        run(south, program())
-        south.cli("queue", "retry")
-        self.assertEqual(self.hook.wait_for(1).data["envelope"], {"from": EVE, "to": "tickets@example.org"})
-        self.assertEqual(relay.copies().total(), 0)
 
 
 if __name__ == "__main__":

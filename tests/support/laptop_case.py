@@ -3,13 +3,7 @@
 import unittest
 
 from case import ADA, message
-from node import NO_DNS
 from nodes import Cluster, Member
-from support.old_releases import FORMAT_3, older_program
-
-
-def old_member(name, **more):
-    return Member(name, posthorn=older_program(FORMAT_3), settings=NO_DNS, **more)
 
 
 class LaptopCase(unittest.TestCase):

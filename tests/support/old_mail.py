@@ -1,28 +1,27 @@
-"""Clusters whose mail the last release stored, with every message whole."""
+"""The messages of tests/released/format-3/whole and large, which that release stored whole."""
 
 import json
 
-from node import program
-from nodes import Cluster, Member, until
-from support.old_releases import FORMAT_3, older_program
+from case import message
+from support.shared_pieces import SIZE, attachment, with_attachment
+
+LARGE = 1_500_000  # bytes
+PERIOD = 39 * 57 * 18  # bytes: longer than the window of zlib, and whole lines of base64 at 72 and 76 columns
 
 
-def old_cluster(test, *names, **more):
-    return test.enterContext(Cluster(*names, make=lambda name: Member(name, posthorn=older_program(FORMAT_3), **more)))
+def repeating(seed, size):
+    """Returns an attachment that takes its full size in a pack, and little in an archive."""
+    return (attachment(seed, PERIOD) * (size // PERIOD + 1))[:size]
 
 
-def upgrade(*nodes):
-    for node in nodes:
-        node.stop()
-        node.posthorn = program()
-        node.write_conf()
-        node.start()
+SHARED, SECRET = repeating(1, SIZE), repeating(3, 2 * PERIOD)
+ADAS = [*(with_attachment(f"m{i}", SHARED, (72, 76)[i % 2]) for i in range(6)), message("small"),
+        with_attachment("secret", SECRET)]
+BOBS = with_attachment("bob", SHARED)
 
 
-def wait_for_format_4(*nodes):
-    for node in nodes:
-        until(f"{node.name} has format 4",
-              lambda node=node: json.loads(node.cli("cluster", "status", "--json", check=False).stdout)["format"] >= 4)
+def large_mail():
+    return [with_attachment(f"m{i}", repeating(2, LARGE)) for i in range(4)]
 
 
 def split(node, *words):

@@ -1,6 +1,8 @@
-"""Builds the program or the package of an older commit from git history, once (support/cache.py).
+"""Builds the program or the package of the last release from git history, once (support/cache.py).
 
-    Member("north", posthorn=older_program(FIRST_RELEASE))
+    Member("north", posthorn=older_program())
+
+A test that needs only old data takes it from tests/released (support/snapshots.py).
 """
 
 import functools
@@ -8,20 +10,12 @@ import os
 import pathlib
 import shutil
 import subprocess
-import tempfile
 import unittest
 
-from node import Node, release
 from support.cache import cached_file
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-FIRST_RELEASE = "e6ea67489ec9da75a5b73a555bff9f63b4938943"
-FORMAT_2 = "b9c8d717dc21382b953658d5c28225601def195e"  # the last commit without format 3
-FORMAT_3 = "1f074091d09a4218e7e68c52a2624fc68833a013"  # the last commit with version 0.1.0; supports formats 1 to 3
-FORMAT_4 = "566dcba07e5ef642fc860ef1d9fad04a611fd57c"  # version 0.2.0, before sealing
-FORMAT_5 = "cd31e4440e3b38cfd5a8667bb0a51211db27ac5a"  # version 1.0.0, the last commit without format 6
-FORMAT_6 = "b9fb8ec6fd462585db9014e3a1a9156a44ff9951"  # version 1.1.0
-NEWEST_FORMAT = 6
+LAST_RELEASE = "b9fb8ec6fd462585db9014e3a1a9156a44ff9951"  # version 1.1.0
 QUICKLY = ("--buildtype=plain", "-Dc_args=-w")  # optimizing costs more time than it saves; unoptimized, glibc warns
 
 
@@ -30,11 +24,11 @@ def unpack(commit, folder):
     subprocess.run(["tar", "-x", "-C", folder], input=source.stdout, check=True)
 
 
-def build_commit(commit, folder, options=QUICKLY):
+def build_commit(commit, folder):
     """Builds the commit in `folder`, which also keeps its sources; returns the path of the program."""
     unpack(commit, folder)
     compiler = {"CC": "ccache gcc"} if shutil.which("ccache") else {}
-    done = subprocess.run(["meson", "setup", *options, "build"], cwd=folder, env={**os.environ, **compiler},
+    done = subprocess.run(["meson", "setup", *QUICKLY, "build"], cwd=folder, env={**os.environ, **compiler},
                           capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"meson setup: exit {done.returncode}\n{done.stdout}{done.stderr}")
@@ -64,22 +58,11 @@ def cached(commit, name, build):
 
 
 @functools.cache
-def older_program(commit, optimized=False):
-    """Returns the path of the commit's program.  `optimized`: for benchmarks."""
-    name = f"posthorn-{commit}{'-optimized' if optimized else ''}"
-    return str(cached(commit, name, lambda folder: build_commit(commit, folder, () if optimized else QUICKLY)))
+def older_program(commit=LAST_RELEASE):
+    """Returns the path of the commit's program.  Only tests/released/make names another commit."""
+    return str(cached(commit, f"posthorn-{commit}", lambda folder: build_commit(commit, folder)))
 
 
-def older_package(commit):
-    """Returns the path of the commit's Debian package."""
-    return cached(commit, f"posthorn_{commit}.deb", lambda folder: package_commit(commit, folder))
-
-
-def stay_in_format_3(node):
-    """Has the running node, of FORMAT_3, admit a member of that program which never starts.  The cluster then stays
-    in format 3, so the node can be upgraded and downgraded."""
-    with tempfile.TemporaryDirectory(prefix="posthorn-test.") as folder:
-        absent = Node(name="absent", folder=folder, posthorn=older_program(FORMAT_3))
-        absent.init()
-        absent.cli("cluster", "join", node.cli("cluster", "invite", "--address", node.peers).stdout.strip())
-        release(absent.port.values())
+def older_package():
+    """Returns the path of the last release's Debian package."""
+    return cached(LAST_RELEASE, f"posthorn_{LAST_RELEASE}.deb", lambda folder: package_commit(LAST_RELEASE, folder))

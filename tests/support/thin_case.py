@@ -8,8 +8,6 @@ import unittest
 from case import ADA
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
-from support.old_mail import upgrade
-from support.old_releases import FORMAT_3, older_program
 
 DAY_S = 86400
 NO_BODIES = "hold { smaller = 1 }\n"
@@ -49,17 +47,15 @@ def deleted(node):
 
 
 class ThinCase(unittest.TestCase):
-    def begin(self, server_settings="", thin_settings="", grants=(ADA,), old_mail=None, server_data=None):
-        """`old_mail`: a message that the last release stores first, and so whole."""
+    def begin(self, server_settings="", thin_settings="", grants=(ADA,), server_data=None):
         self.later = self.enterContext(Later(waits=True))
-        self.north = Member("north", settings=server_settings, serve_env=self.later.env,
-                            posthorn=older_program(FORMAT_3) if old_mail else None)
+        self.north = Member("north", settings=server_settings, serve_env=self.later.env)
         self.north.data = server_data or self.north.data
         self.cluster = self.enterContext(Cluster("north", make=lambda _: self.north))
-        if old_mail:
-            append(self.north, old_mail)
-            upgrade(self.north)
-        self.laptop = Member("laptop", settings=NO_BODIES + thin_settings, serve_env=self.later.env)
+        self.add_laptop(thin_settings, grants)
+
+    def add_laptop(self, settings="", grants=(ADA,)):
+        self.laptop = Member("laptop", settings=NO_BODIES + settings, serve_env=self.later.env)
         self.cluster.members.append(self.laptop)
         self.cluster.join(self.laptop, self.north, grants=grants)
         self.cluster.wait_for_link(self.north, self.laptop)

@@ -2,7 +2,6 @@
 
 import archive
 from days import in_step, inbox, linked, mail_goes_on, says, wait_until_well
-from support.old_releases import NEWEST_FORMAT
 from writing import write, write_to_all
 
 EXTENDS_SITE = True
@@ -23,7 +22,7 @@ def checksum(site):
 
 def upgrade(world, site, other):
     before = process(site)
-    assert not world.older or version(site).startswith("posthorn 1.0.0"), version(site)
+    assert not world.older or version(site).startswith("posthorn 1.1.0"), version(site)
     old = checksum(site)
     with mail_goes_on(world, other):
         world.install(site)
@@ -42,7 +41,7 @@ def live(world):
         write(world, world.owner, [world.alias, "rosa@example.net"], f"after the upgrade of {site.name}", world.laptop)
         in_step(world, world.owner, *world.sites)
     for site in world.servers:
-        says(site, "posthorn cluster status", f"format {NEWEST_FORMAT}")
+        says(site, "posthorn cluster status", "format 6")
         archive.check(world, site)
     assert inbox(world, world.owner, world.north)[0] == validity, "mail clients would download all mail again"
     world.publish_domain()
