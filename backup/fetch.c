@@ -352,19 +352,19 @@ enum fail fetch_check_free_space(uint64_t octets, const char *folder, struct fai
 	return FAIL_NONE;
 }
 
-static enum fail make_store(const char *folder, unsigned format, struct failure *why)
+static enum fail make_store(const char *folder, struct failure *why)
 {
-	unsigned known = 0;
+	unsigned known;
 	struct disk *disk;
 	enum fail f = disk_open_folder(folder, &disk, why);
 
 	if (f != FAIL_NONE)
 		return f;
 	f = objstore_init(disk, why);
-	if (f == FAIL_NONE || f == FAIL_EXISTS)
+	if (f == FAIL_NONE || f == FAIL_EXISTS) /* it may be resumed, after a start by an older program */
 		f = format_file_read(disk, &known, why);
 	if (f == FAIL_NONE)
-		f = format_file_raise(disk, format, &known, why);
+		f = format_file_raise(disk, &known, why);
 	disk->close_disk(&disk);
 	return f;
 }
@@ -381,7 +381,7 @@ enum fail backup_fetch(struct backup *b, const struct catalog *c, const struct c
 	if (f == FAIL_NONE)
 		f = fetch_check_free_space(fetch_size(c, run), folder, why);
 	if (f == FAIL_NONE)
-		f = make_store(folder, format_of_refs(buf_view(&refs)), why);
+		f = make_store(folder, why);
 	if (f == FAIL_NONE)
 		f = fetch_packs(b, c, run, secret, folder, why);
 	if (f == FAIL_NONE)

@@ -186,7 +186,6 @@ int main(int argc, char **argv)
 		apply(&b, make_delivery(&b, FILL_STEP, 64));
 	run(&b, OP_FLAGS);
 	run(&b, OP_DELIVER);
-	apply(&b, op_create(OP_FORMAT));
 	apply(&b, make_selecting(OP_FLAGS, 1, (uint32_t)messages));
 	run_expunges(&b, 1, (uint32_t)messages, false);
 	run_expunges(&b, (uint32_t)messages / 2, (uint32_t)messages, true);

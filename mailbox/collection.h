@@ -7,7 +7,6 @@
 
 #include "mailbox/op.h"
 
-#define FORMAT_COLLECTIONS 6u
 #define CALENDARS_PREFIX   "/calendars/"
 #define CONTACTS_PREFIX    "/contacts/"
 #define COLLECTION_DEFAULT "default"            /* every user has this calendar and this address book, stored or not */

@@ -555,7 +555,6 @@ static void write_commit(struct directory_apply *a, const struct directory *was,
 	a->next->tree = *tree;
 	a->next->time = a->op->time > 0 ? a->op->time : 0;
 	change_move_ref(c, DIRECTORY_REF, &was->commit, &a->next->commit);
-	change_require_format(c, directory_format(a->next));
 	buf_finish(&who);
 	buf_finish(&message);
 	buf_finish(&octets);
@@ -665,8 +664,6 @@ static enum fail edit_and_write(struct directory_apply *a, const struct director
 
 	if (!c)
 		return f;
-	if (directory_format(a->next) < FORMAT_RUNS)
-		runs_unref(&a->next->runs);
 	if (f == FAIL_NONE)
 		f = directory_write(a->next, d, c, &root, why);
 	if (f == FAIL_NONE)

@@ -179,18 +179,7 @@ static enum fail check_absent(struct directory_apply *a, struct failure *why)
 			 "posthorn init");
 }
 
-/* In format 1 an inviter gives half of its spare lanes, or one to a node that holds some users alone, and keeps one. */
-static unsigned whole_lanes(bool limited, uint32_t spare[NODE_LANES_MAX], unsigned n)
-{
-	unsigned given = limited ? 1 : n / 2;
-
-	if (n < 2)
-		return 0;
-	memmove(spare, spare + n - given, given * sizeof(spare[0]));
-	return given;
-}
-
-/* After that an eighth of what it has, or a 64th: of the narrowest lane that is as wide as that, its end.  What it would work
+/* An inviter gives an eighth of what it has, or a 64th: of the narrowest lane that is as wide as that, its end.  What it would work
  * with next it keeps, unless all else is narrower than half of that. */
 static unsigned part_of_lane(bool limited, uint32_t spare[NODE_LANES_MAX], unsigned n)
 {
@@ -230,7 +219,7 @@ static unsigned spare_of_maker(struct directory_apply *a, struct directory_node 
 	uint32_t united[NODE_LANES_MAX];
 	struct record *r;
 
-	if (n < 2 || directory_format(a->next) < 2)
+	if (n < 2)
 		return n;
 	own = lane_next_of(spare, n);
 	memmove(spare + own, spare + own + 1, (n - own - 1) * sizeof(spare[0]));
@@ -254,7 +243,7 @@ static unsigned choose_lanes(struct directory_apply *a, struct directory_node *g
 {
 	unsigned n = spare_of_maker(a, giver, lanes);
 
-	n = directory_format(a->next) > 1 ? part_of_lane(limited, lanes, n) : whole_lanes(limited, lanes, n);
+	n = part_of_lane(limited, lanes, n);
 	if (n == 0)
 		(void)fail_with(why, FAIL_REFUSED,
 				"%.*s has no spare UID range for a new node: invite from a node that has at least 2 "

@@ -246,13 +246,12 @@ static bool write_root(const struct directory *d, struct change *c, struct oid *
 enum fail directory_write(struct directory *d, const struct directory *was, struct change *c, struct oid *root,
 			  struct failure *why)
 {
-	const unsigned format = directory_format(d);
 	bool fits = true;
 
-	/* The table of nodes holds the format, so its own layout does not depend on it. */
+	/* The format never divides the table of nodes. */
 	for (unsigned t = 0; t < DIRECTORY_TABLES && fits; t++)
 		fits = write_table(&d->tables[t], &was->tables[t],
-				   t != DIRECTORY_NODES && fanout_applies(&d->tables[t].records, format), c);
+				   t != DIRECTORY_NODES && fanout_applies(&d->tables[t].records), c);
 	if (fits && write_root(d, c, root))
 		return FAIL_NONE;
 	return fail_with(why, FAIL_REFUSED, "the directory has too many names");

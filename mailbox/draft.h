@@ -41,7 +41,6 @@ struct draft {
 	struct stamp stamp;
 	uint32_t uid_floor;                          /* no UID below it is given (run_start.h) */
 	bool shared;                                 /* lanes give UIDs */
-	unsigned format;                             /* of the home */
 	bool keeps;                                  /* what goes stays as deleted mail */
 	bool keeps_drafts;                           /* … also drafts, which a thin node may have moved (receipts.h) */
 	struct arena arena;                          /* goes with the draft */
@@ -107,8 +106,6 @@ void draft_changed(struct draft *d, uint32_t uid);
 /* op_deleted.c: what leaves a mailbox stays as deleted mail, if the op says so. */
 /* From now on `m`, which was touched, shows whether a message has left it without an entry. */
 void draft_record_removals(struct draft *d, struct mailbox *m);
-/* Before the first message leaves `m`, which was touched. */
-void draft_begin_burying(struct draft *d, struct mailbox *m);
 /* The message leaves `m`; `whole`: not only its name stays. */
 void draft_bury(struct draft *d, struct mailbox *m, const struct message *msg, bool whole);
 FAIL_CHECK enum fail draft_put_buried(struct draft *d, struct mailbox *m, struct failure *why);
@@ -153,7 +150,6 @@ FAIL_CHECK enum fail run_special_use(struct draft *d, struct failure *why);
 FAIL_CHECK enum fail run_setting(struct draft *d, struct failure *why);
 FAIL_CHECK enum fail run_first(struct draft *d, struct failure *why);
 FAIL_CHECK enum fail run_share(struct draft *d, struct failure *why);
-FAIL_CHECK enum fail run_format(struct draft *d, struct failure *why);
 /* Makes the mailboxes that every user has. */
 FAIL_CHECK enum fail draft_create_first(struct draft *d, struct failure *why);
 /* Makes the mailbox and the parents that are not there.  FAIL_EXISTS, FAIL_REFUSED. */

@@ -121,9 +121,9 @@ bool fanout_is_divided(struct view tree)
 	return tree_next(&tree, &e, &bad) && fanout_is_shard(e.name);
 }
 
-bool fanout_applies(const struct sorted_set *items, unsigned format)
+bool fanout_applies(const struct sorted_set *items)
 {
-	return format >= FANOUT_FORMAT && sorted_count(items) > FANOUT_PLAIN_MAX;
+	return sorted_count(items) > FANOUT_PLAIN_MAX;
 }
 
 struct fanout fanout_copy(const struct fanout *f)

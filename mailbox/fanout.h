@@ -1,8 +1,8 @@
 /* mailbox/fanout.h - stores a long list as a hash trie of git objects (docs/internals/format.md, "Long lists").
  *
  * The lists are an account's mailboxes, the lines of its ".home", and the directory's tables.  A short list is one
- * object.  From format 4 on, a long one is divided into shards, so that a change writes, sends and reads O(log n)
- * bytes. The layout depends on the items alone, never on their history. */
+ * object.  A long one is divided into shards, so that a change writes, sends and reads O(log n) bytes.
+ * The layout depends on the items alone, never on their history. */
 #ifndef MAILBOX_FANOUT_H
 #define MAILBOX_FANOUT_H
 
@@ -10,7 +10,6 @@
 #include "mailbox/sorted_set.h"
 
 /* These are part of the format. */
-#define FANOUT_FORMAT    4u   /* the first format that has shards */
 #define FANOUT_PLAIN_MAX 128u /* items of a list that is not divided */
 #define FANOUT_LEAF_MAX  64u  /* items of a shard that is not divided further */
 #define FANOUT_DEPTH_MAX 5u   /* levels of shards */
@@ -37,8 +36,8 @@ struct fanout {
 struct fanout fanout_copy(const struct fanout *f);
 void fanout_finish(struct fanout *f);
 
-/* True if a state of this format divides the list. */
-bool fanout_applies(const struct sorted_set *items, unsigned format);
+/* True if the list is written in shards.  Before format 4 none was, and such lists are still read. */
+bool fanout_applies(const struct sorted_set *items);
 /* True if a tree entry with this name is a shard: ".%0" to ".%7".  In a tree, shards come first. */
 bool fanout_is_shard(struct view name);
 /* True if the tree begins with a shard. */

@@ -6,13 +6,6 @@
 
 #include "lib/base/banned.h"
 
-unsigned message_format(const struct message *m)
-{
-	if (message_is_sealed(m))
-		return FORMAT_SEALED;
-	return oid_is_none(&m->parts) ? 1 : FORMAT_PARTS;
-}
-
 enum fail message_follow_form(struct message *m, const struct guid *mailbox, struct home *newest, struct source *s,
 			      struct failure *why)
 {

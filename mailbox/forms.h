@@ -7,9 +7,6 @@
 
 #include "mailbox/mailbox.h"
 
-/* Returns the first format in which an account may have the message in this form. */
-unsigned message_format(const struct message *m);
-
 /* Gives `m`, a message from an older state of that mailbox, the form that it has in `newest`, if it is still there.
  * FAIL_AGAIN: as the source. */
 enum fail message_follow_form(struct message *m, const struct guid *mailbox, struct home *newest, struct source *s,

@@ -7,6 +7,7 @@
 #include "mailbox/collection.h"
 #include "mailbox/escape.h"
 #include "mailbox/state.h"
+#include "objstore/format.h"
 
 #include "lib/base/banned.h"
 
@@ -204,33 +205,39 @@ uint64_t home_shared_since(const struct home *h)
 	return l ? l->stamp.clock : 0;
 }
 
-static const struct home_line *format_line(const struct home *h)
+/* The mark of format 2 is the value of an unnamed line; each later format has a line of its own. */
+static struct home_line mark_of(unsigned format)
 {
-	return home_line(h, "format", view_of("", 0));
+	const struct view digit = view_sub(VIEW("0123456789"), format, 1), none = VIEW("");
+
+	return (struct home_line){ .key = VIEW("format"), .name = format == 2 ? none : digit, .value = format == 2 ? digit : none };
 }
 
-/* What is newer than format 2 has lines of its own: the stamp of that one tells how names of joins are to be read. */
-static const struct home_line *format_3_line(const struct home *h)
+static const struct home_line *find_mark(const struct home *h, unsigned format)
 {
-	return home_line(h, "format", VIEW("3"));
+	return home_line(h, "format", mark_of(format).name);
 }
 
-unsigned home_format(const struct home *h)
+bool home_is_marked(const struct home *h)
 {
-	if (home_line(h, "format", VIEW("6")))
-		return 6;
-	if (home_line(h, "format", VIEW("5")))
-		return 5;
-	if (home_line(h, "format", VIEW("4")))
-		return 4;
-	if (format_3_line(h))
-		return 3;
-	return format_line(h) ? 2 : 1;
+	return find_mark(h, FORMAT_MAX) != NULL;
 }
 
+void home_add_marks(struct home *h, unsigned format, struct stamp stamp, uint64_t undated_clock)
+{
+	for (unsigned n = 2; n <= format; n++) {
+		struct home_line mark = mark_of(n);
+
+		mark.stamp = (struct stamp){ n == 3 ? undated_clock : stamp.clock, stamp.lane };
+		if (!find_mark(h, n))
+			home_put_line(h, &mark);
+	}
+}
+
+/* Mail from before format 3 has no arrival time. */
 int64_t home_time_saved(const struct home *h, const struct message *m)
 {
-	const struct home_line *l = format_3_line(h);
+	const struct home_line *l = find_mark(h, 3);
 
 	if (m->saved)
 		return m->saved;
@@ -245,7 +252,7 @@ static bool is_lane_s(const struct home *h, uint64_t modseq)
 
 	if (tag < JOIN_TAG_FIRST || tag >= JOIN_TAG_FIRST_2)
 		return tag < JOIN_TAG_FIRST;
-	l = format_line(h);
+	l = find_mark(h, 2);
 	return l && modseq_clock(modseq) >= l->stamp.clock;
 }
 

@@ -232,7 +232,7 @@ enum fail home_write(struct home *h, struct change *c, struct failure *why)
 	if (home_line_count(h) > 0 && oid_is_none(&h->settings))
 		fits = home_write_lines(h, c);
 	buf_init(&b, TREE_LEN_MAX);
-	if (fanout_applies(&h->entries, home_format(h))) {
+	if (fanout_applies(&h->entries)) {
 		fits = fits && fanout_write(&h->entry_shards, &stored_mailboxes, &h->entries, c, &b);
 		put_root(&b, h, &(struct sorted_set){ &home_entries_in_git_order });
 	} else {
@@ -296,7 +296,6 @@ void home_write_commit(struct home *h, const struct oid *parents, unsigned n_par
 	commit.message = buf_view(&message);
 	commit_put(&whole, &commit);
 	h->commit = change_add(c, OBJECT_COMMIT, buf_view(&whole));
-	change_require_format(c, home_format(h));
 	h->time = time > 0 ? time : 0;
 	buf_finish(&made);
 	buf_finish(&kept);

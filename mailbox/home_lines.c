@@ -247,7 +247,7 @@ bool home_write_lines(struct home *h, struct change *c)
 	struct buf b;
 	bool fits = true;
 
-	h->settings_divided = fanout_applies(&h->lines, home_format(h));
+	h->settings_divided = fanout_applies(&h->lines);
 	buf_init(&b, TREE_LEN_MAX);
 	if (h->settings_divided) {
 		fits = fanout_write(&h->line_shards, &stored_lines, &h->lines, c, &b);

@@ -171,8 +171,9 @@ const struct lanes *home_seen(const struct home *h); /* newest clock taken in fr
 struct past home_past(const struct home *h);         /* the same, and of which runs */
 /* Is the state of that name this one or among its ancestors?  If not, a client that knows it gets everything. */
 bool home_knows(const struct home *h, uint64_t modseq);
-/* 1 to FORMAT_MAX: docs/format.md, "Formats". */
-unsigned home_format(const struct home *h);
+/* True if the state has the marks of all formats (docs/internals/format.md, "Formats").  One that lacks some is read like any
+ * other, and gets them with its next change or merge.  Release 1.1 makes another commit there, so no peer repeats that step. */
+bool home_is_marked(const struct home *h);
 /* When the message came into its mailbox (RFC 8514), seconds since 1970; 0: not known. */
 int64_t home_time_saved(const struct home *h, const struct message *m);
 /* The largest UIDNEXT of a mailbox that has gone, 1 if none has: one that came back, as it lived on elsewhere, may have

@@ -97,7 +97,7 @@ bool directory_node_of_lane(const struct directory *d, uint32_t lane, struct dir
 FAIL_CHECK enum fail directory_node_named(const struct directory *d, struct view name, struct directory_node *out,
 					  struct failure *why);
 
-/* That homes have from now on (mailbox.h, home_format): the highest that all members can do. */
+/* That homes have from now on: the highest that all members can do. */
 unsigned directory_format(const struct directory *d);
 
 /* True if the node is a *server*: a full member that has all mail of the users that it holds. */

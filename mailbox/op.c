@@ -17,6 +17,7 @@
 /* A client knows an account by its address, and UIDVALIDITYs run ahead of the clock by some strides of a lane.  So those
  * of the next user with an address begin this much later; ours. */
 #define SUCCESSOR_LEAD_S 16384u
+#define SUCCESSOR_FORMAT 6u /* the first state of an older user record has no such lead */
 
 struct op *op_create(enum op_kind kind)
 {
@@ -151,7 +152,7 @@ struct mailbox *draft_touch(struct draft *d, struct mailbox *m)
 	assert(d->n_touched < DRAFT_TOUCHED_MAX);
 	d->originals[d->n_touched] = mailbox_ref(m);
 	d->touched[d->n_touched] = mailbox_copy(m);
-	if (d->format >= FORMAT_RUNS && mailbox_has_had_mail(m))
+	if (mailbox_has_had_mail(m))
 		draft_record_removals(d, d->touched[d->n_touched]);
 	d->touched[d->n_touched]->info.highestmodseq = modseq_of(d->stamp);
 	return d->touched[d->n_touched++];
@@ -286,7 +287,8 @@ static enum fail run(struct draft *d, struct failure *why)
 	case OP_SHARE:
 		return run_share(d, why);
 	case OP_FORMAT:
-		return run_format(d, why);
+		d->result->changed = false;
+		return FAIL_NONE;
 	case OP_UNDELETE:
 		return run_undelete(d, why);
 	case OP_FORGET:
@@ -320,8 +322,7 @@ static void draft_begin(struct draft *d, struct home *h, const struct op *op, st
 	d->stamp = (struct stamp){ d->next->clock, op->lane };
 	d->uid_floor = op->run.floor;
 	d->shared = home_is_shared(h);
-	d->format = home_format(h);
-	d->keeps = op->on && d->format >= 2;
+	d->keeps = op->on;
 	*result = (struct op_result){ .changed = true, .modseq = modseq_of(d->stamp), .used_run = used_run };
 	result->skips_numbers = op->run.refused && op->run.refused->clock > h->clock;
 	arena_init(&result->arena);
@@ -478,7 +479,7 @@ void home_first(struct view user, const struct home_beginning *from, struct home
 	op->lane = from->origin.lane;
 	op->on = from->shared;
 	op->format = from->format;
-	if (from->format >= FORMAT_RUNS && count_predecessors(user) > 0)
+	if (from->format >= SUCCESSOR_FORMAT && count_predecessors(user) > 0)
 		empty->uidvalidity = (uint32_t)from->created + count_predecessors(user) * SUCCESSOR_LEAD_S;
 	f = home_apply(empty, &nothing, op, out, c, &result, NULL);
 	assert(f == FAIL_NONE);

@@ -24,12 +24,12 @@ enum op_kind {
 	OP_FIRST,       /* on home_empty: the mailboxes that every user has; see home_first                        */
 	OP_SETTLE,      /* mailbox: gives UIDs to what is pending; writer: who gives them from now on              */
 	OP_SHARE,       /* UIDs are given by lanes from now on (docs/merge.md, "UIDs")                             */
-	OP_FORMAT,      /* the home has the next format from now on (docs/format.md, "Formats")                    */
+	OP_FORMAT,      /* changes nothing: it only has the account created, if the user has none yet              */
 	OP_UNDELETE,    /* mailbox, uids: what was deleted there comes in again.  A mailbox that is gone is made   */
 	OP_FORGET,      /* before: what was deleted before that time cannot be had back any more                   */
 	OP_PURGE,       /* blobs: these messages go from all mailboxes and from deleted mail.  None: all that the user
 	                   has goes, and the home is as that of a new user.  name: of the record, which every node has
-	                   to act on (purges.h); from format 4 on, blobs need none (orphans.h)                        */
+	                   to act on (purges.h); blobs need none (orphans.h)                                          */
 	OP_PURGED,      /* name; value: the node, 16 hexadecimal digits, that has done it.  None: all have             */
 	OP_RECORD,      /* name; target: its table; edits.  A new one may bring octets beside it: messages[0].  Without
 	                   edits, the record goes.  FAIL_EXISTS: it is not as they expect (table.h)                    */
@@ -59,7 +59,7 @@ enum collection_step {
 struct op_message { /* one that comes in */
 	struct guid guid;             /* REPLACE; zeros: it follows from the op's seed */
 	struct blob *blob;            /* the op's own reference */
-	struct parts *parts;          /* likewise: how it is stored, from format 4 on; NULL: whole */
+	struct parts *parts;          /* likewise: how it is stored; NULL: whole */
 	bool promised;                /* on a thin node, or sealed or cut by a peer: `blob` has an id and a length, but no bytes */
 	struct oid released;          /* parts->id after op_release_parts; else zeros */
 	int64_t date;
@@ -128,7 +128,7 @@ struct op {
 	                                 PURGE: FAIL_LATER unless that is the name of the state; it is not sent to peers */
 	uint64_t unchanged_since;
 	bool on;                      /* SUBSCRIBE; IMPORT: into a mailbox that never had a message; FIRST: it is shared; EXPUNGE, MOVE, DELETE, REPLACE: what goes stays as
-	                                 deleted mail, in homes of format 2; DELIVER: nothing changes if the messages came in lately with the same
+	                                 deleted mail; DELIVER: nothing changes if the messages came in lately with the same
 	                                 seed; PURGE: there, its name does; UNDELETE: of a mailbox that was deleted,
 	                                 messages come back too that had no UID yet */
 	int64_t before;               /* FORGET: seconds since 1970 */
@@ -146,7 +146,7 @@ struct op {
 		struct blob *whole;   /* … a sealed message is stored whole again; likewise */
 	} *forms;
 	unsigned n_forms;
-	unsigned format;              /* FIRST; FORMAT: go no further than this, or 0; RECORD: that of the cluster, or 0 */
+	unsigned format;              /* FIRST: as in struct home_beginning */
 	struct op_arrival *arrivals;  /* IMPORT: in order of UID */
 	unsigned n_arrivals;
 	struct oid *lists;            /* IMPORT: the trees that keep their bytes, pinned as PIN_IMPORT */
@@ -269,7 +269,7 @@ struct home_beginning {
 	struct stamp origin; /* of the user's record */
 	int64_t created;     /* its time */
 	bool shared;         /* UIDs are given by lanes from the beginning */
-	unsigned format;     /* home_format */
+	unsigned format;     /* that the record names: the state has the marks up to that one */
 	uint64_t run;        /* that created the record; 0: not known */
 	bool has_rivals;     /* other nodes created the record too, and each version has a first state of its own */
 };

@@ -1,8 +1,7 @@
 /* mailbox/op_batch.c - several changes of mailboxes in one commit (op.h).
  *
- * Before format 4, an account's root tree lists all its mailboxes, and ".home" all its subscriptions.  Every commit
- * rewrites the first, and most changes of mailboxes rewrite the second, so n such commits cost n * n.  A batch pays
- * that once.  In every format, it also waits for the disk only once.
+ * Every commit rewrites a part of the account's list of mailboxes, most also rewrite one of ".home", and each waits for
+ * the disk.  A batch pays for that once.
  *
  *  (B1) All steps have the same stamp.  So a batch never both creates and deletes: a merge could not tell the order.
  *  (B2) A batch has the kind of one of its steps, for which the op gets its seed or its setting for deleted mail.

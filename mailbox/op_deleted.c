@@ -8,7 +8,7 @@
 
 #include "lib/base/banned.h"
 
-#define TOMBSTONE_S (INT64_C(30) * 86400) /* from format 6 on, whatever the retention; ours: its default */
+#define TOMBSTONE_S (INT64_C(30) * 86400) /* whatever the retention; ours: its default */
 
 static const struct uid_range everything = { 1, UID_LAST };
 
@@ -27,12 +27,6 @@ void draft_record_removals(struct draft *d, struct mailbox *m)
 {
 	if (m->info.deleted_mail.since == 0)
 		m->info.deleted_mail.since = modseq_before(d, m);
-}
-
-void draft_begin_burying(struct draft *d, struct mailbox *m)
-{
-	if (d->keeps || d->format >= FORMAT_RUNS)
-		draft_record_removals(d, m);
 }
 
 static void note_oldest(struct mailbox_deleted *mail, int64_t time)
@@ -67,10 +61,6 @@ void draft_bury(struct draft *d, struct mailbox *m, const struct message *msg, b
 {
 	struct message grave = *msg;
 
-	if (!d->keeps && d->format < FORMAT_RUNS) {
-		mailbox_note_nameless(m, modseq_of(d->stamp));
-		return;
-	}
 	if (!whole || !d->keeps)
 		grave = name_of(d, msg);
 	grave.modseq = modseq_of(d->stamp);
@@ -350,7 +340,7 @@ static int64_t tombstone_cutoff(const struct draft *d)
 {
 	const int64_t least = d->op->time > TOMBSTONE_S ? d->op->time - TOMBSTONE_S : 0;
 
-	return d->format >= FORMAT_RUNS && least < d->op->before ? least : d->op->before;
+	return least < d->op->before ? least : d->op->before;
 }
 
 static enum fail forget_one(struct draft *d, const struct message *msg, struct failure *why)

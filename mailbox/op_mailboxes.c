@@ -74,12 +74,11 @@ uint32_t draft_next_uidvalidity(struct draft *d, int64_t time)
 	return home_next_uidvalidity(d->next, time, d->stamp);
 }
 
-/* The nearest mailbox above that was there before the op; NULL: there is none, or nothing is shared.  Programs that do not
- * know of grants do not know format 3, either: with them, all would not come to one state. */
+/* The nearest mailbox above that was there before the op; NULL: there is none, or nothing is shared. */
 static enum fail find_above(struct draft *d, struct view name, struct mailbox **out, struct failure *why)
 {
 	*out = NULL;
-	for (size_t end = d->format > 2 && acl_entries(d->next) ? name.len : 0; end-- > 0;)
+	for (size_t end = acl_entries(d->next) ? name.len : 0; end-- > 0;)
 		if (name.at[end] == '/' && home_index(d->next, view_sub(name, 0, end)) >= 0)
 			return home_find(d->next, d->source, view_sub(name, 0, end), out, why);
 	return FAIL_NONE;
@@ -101,7 +100,7 @@ static enum fail create_one(struct draft *d, struct view name, enum special_use 
 	d->result->used_run |= d->uid_floor > 0;
 	if (uidvalidity == 0)
 		uidvalidity = draft_next_uidvalidity(d, run_floor_uidvalidity(d->uid_floor, d->op->time));
-	if (is_imported && d->format >= FORMAT_RUNS)
+	if (is_imported)
 		mailbox_id_mark_imported(&id);
 	m = mailbox_create(name, &id, uidvalidity, d->stamp);
 	if (inbox && inbox->writer.lane != d->op->lane)
@@ -219,8 +218,7 @@ enum fail draft_delete(struct draft *d, struct mailbox *m, struct failure *why)
 		return f;
 	d->where = arena_copy(&d->arena, m->info.name);
 	home_note_gone(d->next, m->info.uidnext, d->stamp);
-	if (d->format > 2)
-		acl_forget(d->next, &m->info.id);
+	acl_forget(d->next, &m->info.id);
 	home_remove_mailbox(d->next, d->where);
 	return FAIL_NONE;
 }
@@ -486,15 +484,6 @@ enum fail draft_create_first(struct draft *d, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* Format 2 is the value of an unnamed line; each later format has a line of its own. */
-static void enter_format(struct draft *d, unsigned format)
-{
-	char digit = (char)('0' + format);
-	struct view number = view_of(&digit, 1), none = view_of("", 0);
-
-	home_set_line(d->next, "format", format == 2 ? none : number, format == 2 ? number : none, d->stamp);
-}
-
 enum fail run_first(struct draft *d, struct failure *why)
 {
 	enum fail f = draft_create_first(d, why);
@@ -503,8 +492,7 @@ enum fail run_first(struct draft *d, struct failure *why)
 		return f;
 	if (d->op->on)
 		home_set_line(d->next, "shared", view_of("", 0), view_of("", 0), d->stamp);
-	for (unsigned format = 2; format <= d->op->format; format++)
-		enter_format(d, format);
+	home_add_marks(d->next, d->op->format, d->stamp, d->stamp.clock);
 	d->where = VIEW("mailboxes");
 	return FAIL_NONE;
 }
@@ -514,17 +502,5 @@ enum fail run_share(struct draft *d, struct failure *why)
 	(void)why;
 	d->result->changed = !home_is_shared(d->next);
 	home_set_line(d->next, "shared", view_of("", 0), view_of("", 0), d->stamp);
-	return FAIL_NONE;
-}
-
-/* One format further.  Nodes that hear of the op are not told op->format: there was one to go to. */
-enum fail run_format(struct draft *d, struct failure *why)
-{
-	unsigned format = home_format(d->next);
-
-	(void)why;
-	d->result->changed = format < (d->op->format ? d->op->format : FORMAT_MAX);
-	if (d->result->changed)
-		enter_format(d, format + 1);
 	return FAIL_NONE;
 }

@@ -179,10 +179,10 @@ static enum fail give_uid(struct draft *d, struct mailbox *m, struct message *ms
 	return FAIL_NONE;
 }
 
-/* Mail that is delivered has its time already; that older programs can read it is worth much after a downgrade. */
+/* Returns 0 if the message's date is its arrival time, as that of delivered mail is. */
 static int64_t time_saved(const struct draft *d, const struct message *msg)
 {
-	if (d->format < 3 || d->op->kind == OP_DELIVER || d->op->time == msg->date)
+	if (d->op->kind == OP_DELIVER || d->op->time == msg->date)
 		return 0;
 	return d->op->time;
 }
@@ -194,8 +194,7 @@ static enum fail come_in(struct draft *d, struct mailbox *m, struct message *msg
 	const struct pending *waiting;
 	enum fail f;
 
-	if (d->format >= FORMAT_RUNS)
-		draft_record_removals(d, m);
+	draft_record_removals(d, m);
 	msg->origin = d->stamp;
 	msg->saved = time_saved(d, msg);
 	if (gives_uids(d, m))
@@ -228,8 +227,6 @@ enum fail draft_arrive(struct draft *d, struct mailbox *to, struct flag_set *set
 			       .key = a->key };
 	enum fail f = FAIL_NONE;
 
-	if (d->format < message_format(&msg))
-		return fail_with(why, FAIL_LATER, "the account is being upgraded to format %u; try again", message_format(&msg));
 	set->flags = set->n_keywords = 0;
 	set_flags(set, a->flags & FLAGS_SYSTEM, d->stamp);
 	for (unsigned i = 0; i < a->n_keywords && (f == FAIL_NONE || f == FAIL_REFUSED); i++)
@@ -253,8 +250,6 @@ enum fail draft_add_message(struct draft *d, struct mailbox *m, struct flag_set 
 		msg.parts = in->parts->id;
 		msg.key = in->parts->key;
 	}
-	if (d->format < message_format(&msg)) /* a peer's op */
-		return fail_with(why, FAIL_REFUSED, "an account in format %u cannot have this stored form", d->format);
 	set->flags = set->n_keywords = 0;
 	set_flags(set, in->flags & FLAGS_SYSTEM, d->stamp);
 	for (unsigned k = 0; k < in->n_keywords && f == FAIL_NONE; k++)
@@ -353,7 +348,7 @@ enum fail mailbox_find_recent(struct mailbox *m, struct source *s, const struct 
 /* Only the state decides, since every node must get the same result.  Whoever made the op checks the bytes. */
 enum fail draft_has_come(struct draft *d, struct mailbox *m, unsigned i, bool *has, struct failure *why)
 {
-	const unsigned n = d->format >= FORMAT_RUNS && d->op->kind == OP_DELIVER ? 1 + REPLACEMENTS_MAX : 1;
+	const unsigned n = d->op->kind == OP_DELIVER ? 1 + REPLACEMENTS_MAX : 1;
 	struct guid seed = d->op->seed, guids[1 + REPLACEMENTS_MAX];
 	struct message msg;
 
@@ -522,7 +517,7 @@ static enum fail begin_expunge(struct draft *d, struct failure *why)
 	d->where = m->info.name;
 	d->keeps_drafts = home_has_receipts(d->was);
 	m = draft_touch(d, m);
-	draft_begin_burying(d, m);
+	draft_record_removals(d, m);
 	pass_begin(d, m, d->op->uids, d->op->n_uids, expunge_one, put_removed);
 	d->pass.only_deleted = true;
 	return FAIL_NONE;
@@ -632,7 +627,7 @@ static enum fail begin_copy(struct draft *d, struct failure *why)
 	if (d->op->kind == OP_MOVE || from == to)
 		from = draft_touch(d, from);
 	if (d->op->kind == OP_MOVE)
-		draft_begin_burying(d, from);
+		draft_record_removals(d, from);
 	d->result->uidvalidity = k->to->info.uidvalidity;
 	d->result->target = k->to->info.id;
 	flag_set_init(&k->set, &d->arena);
@@ -700,7 +695,7 @@ enum fail run_settle(struct draft *d, struct failure *why)
 	d->where = m->info.name;
 	any = waiting->n > 0;
 	d->result->changed = any && (d->shared || m->writer.lane == d->op->lane);
-	d->result->changed |= d->shared && home_format(d->was) >= FORMAT_PLACEMENT && m->writer.lane == d->op->lane &&
+	d->result->changed |= d->shared && m->writer.lane == d->op->lane &&
 			      d->op->writer != d->op->lane; /* the writer only passes its role on */
 	if (!d->result->changed)
 		return FAIL_NONE;

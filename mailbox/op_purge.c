@@ -127,8 +127,7 @@ static void purge_pending(struct draft *d)
 		pending_unref(&left);
 		return;
 	}
-	if (home_format(d->next) >= FORMAT_RUNS)
-		mailbox_note_pending_removed(d->apart, modseq_of(d->stamp));
+	mailbox_note_pending_removed(d->apart, modseq_of(d->stamp));
 	mailbox_set_pending(d->apart, left);
 	p->any_here = true;
 }
@@ -152,7 +151,7 @@ static bool begin_stage(struct draft *d)
 	assert(f == FAIL_NONE);
 	mailbox_unref(&d->apart);
 	d->apart = mailbox_copy(m);
-	draft_begin_burying(d, d->apart);
+	draft_record_removals(d, d->apart);
 	p->any_here = p->any_shown = false;
 	pass_begin(d, d->apart, &everything, 1, purge_shown, put_purged);
 	return true;
@@ -272,7 +271,7 @@ static enum fail put_record(struct draft *d, const struct record *r, struct fail
 	return home_put_record(d->next, d->source, PURGES_TABLE, d->op->name, r, NULL, d->change, why);
 }
 
-/* Creates the record, or adds pieces to it.  Accounts in format 1 have no tables. */
+/* Creates the record, or adds pieces to it. */
 static enum fail note_purge(struct draft *d, struct failure *why)
 {
 	const struct purging *p = d->work;
@@ -285,7 +284,7 @@ static enum fail note_purge(struct draft *d, struct failure *why)
 		r = purge_record(op->name, op->time, p->blobs, op->n_blobs, d->stamp);
 	if (r)
 		more = purge_with_pieces(r, op->pieces, op->n_pieces, op->unlisted, d->stamp);
-	if (r && (is_new || more) && home_format(d->was) > 1)
+	if (r && (is_new || more))
 		f = put_record(d, more ? more : r, why);
 	record_unref(&more);
 	record_unref(&r);
@@ -299,7 +298,7 @@ static enum fail begin_purge(struct draft *d, struct failure *why)
 	size_t len = d->op->n_blobs * sizeof(struct oid);
 	struct purging *p;
 	struct record *r = NULL;
-	bool has_record = d->op->name.len > 0 || d->op->n_blobs == 0 || d->format < FORMAT_PARTS; /* orphans.h */
+	bool has_record = d->op->name.len > 0 || d->op->n_blobs == 0; /* orphans.h */
 	enum fail f = read_mailboxes(d, why);
 
 	if (f == FAIL_NONE && has_record)

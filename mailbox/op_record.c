@@ -205,20 +205,9 @@ enum fail run_record(struct draft *d, struct failure *why)
 	enum fail f = check_names(op, why);
 
 	if (f == FAIL_NONE)
-		f = script_check_format(op, d->format, why);
-	if (f == FAIL_NONE)
 		f = home_read_record(d->was, d->source, op->target, op->name, &was, why);
 	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
 		return f;
-	/* The first release rejects an account with a table (docs/internals/format.md, "Tables of a home"). */
-	if (!was && op->edits.len > 0 && op->format == 1)
-		return fail_with(why, FAIL_LATER,
-				 "some nodes run an older version that does not support this operation");
-	if (view_equal(op->target, SEAL_TABLE) && d->format < FORMAT_SEALED) {
-		record_unref(&was);
-		return fail_with(why, FAIL_LATER, "sealing needs format %u, which begins when all nodes are upgraded",
-				 FORMAT_SEALED);
-	}
 	if (op->edits.len == 0) {
 		d->result->changed = was != NULL;
 		f = was ? put(d, NULL, why) : FAIL_NONE;

@@ -82,7 +82,7 @@ static enum fail remove_versions(struct draft *d, struct mailbox *m, struct fail
 	if (f != FAIL_NONE || n == 0)
 		return f;
 	qsort(gone, n, sizeof(gone[0]), by_uid);
-	draft_begin_burying(d, m);
+	draft_record_removals(d, m);
 	for (size_t i = 0; i < n; i++) {
 		if (gone[i].uid == 0 || (i > 0 && gone[i - 1].uid == gone[i].uid))
 			continue;
@@ -163,8 +163,6 @@ enum fail run_replace(struct draft *d, struct failure *why)
 	struct mailbox *m = NULL;
 	enum fail f = collection_name_check(op->name, why);
 
-	if (f == FAIL_NONE && d->format < FORMAT_COLLECTIONS)
-		f = fail_with(why, FAIL_LATER, "calendars and contacts can be changed once all nodes are upgraded");
 	if (f == FAIL_NONE)
 		f = find_collection(d, &m, why);
 	if (f != FAIL_NONE)

@@ -148,11 +148,8 @@ static enum fail find_holders(struct draft *d, struct mailbox *out[HOLDERS], str
 static enum fail begin_store(struct draft *d, struct failure *why)
 {
 	struct storing *s = arena_alloc(&d->arena, sizeof(*s));
-	enum fail f;
+	enum fail f = seal_read_state(d->was, d->source, &s->seal, why);
 
-	if (d->format < FORMAT_PARTS)
-		return fail_with(why, FAIL_REFUSED, "an account in format %u cannot have messages in parts", d->format);
-	f = seal_read_state(d->was, d->source, &s->seal, why);
 	if (f == FAIL_NONE)
 		f = find_holders(d, s->holders, why);
 	s->added = arena_alloc(&d->arena, d->op->n_forms * sizeof(s->added[0]));

@@ -17,7 +17,6 @@
 
 #include "mailbox/mailbox.h"
 
-#define FORMAT_PARTS        4u          /* the first format with messages in parts */
 #define PARTS_BODY_MIN      (64u << 10) /* bytes of a body that is worth an object of its own; ours */
 #define MESSAGE_PIECES_MAX  4096u       /* pieces of a message: three hexadecimal digits */
 #define PIECE_SEPARATOR_MAX 4u          /* bytes between two lines of base64: two CRLF; ours */

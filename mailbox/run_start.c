@@ -2,6 +2,7 @@
 #include "mailbox/refused.h"
 #include "mailbox/state.h"
 #include "mailbox/system_account.h"
+#include "objstore/format.h"
 #include "objstore/run.h"
 
 #include "lib/base/banned.h"
@@ -58,17 +59,14 @@ static uint32_t born_of(const struct home *h)
 	return l && view_decimal(l->value, UINT32_MAX, &seconds) ? (uint32_t)seconds : 0;
 }
 
-struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format, struct view key,
+struct run_start run_start_of(struct objstore *s, const struct home *h, struct view key,
 			      const struct home_beginning *user, uint32_t lane)
 {
 	const bool may_have_rivals = user ? user->has_rivals : home_is_shared(h); /* a removed record tells nothing */
 	struct run_start start = { .rival_lead = may_have_rivals ? home_first_lead(key, lane) : 0 };
-	struct store_run run;
+	const struct store_run run = objstore_run(s);
 	bool is_earlier;
 
-	if (format < FORMAT_RUNS && home_format(h) < FORMAT_RUNS)
-		return start;
-	run = objstore_run(s);
 	start.id = run.id;
 	start.born = born_of(h);
 	if (user && user->created <= UINT32_MAX && (start.born == 0 || user->created < start.born))
@@ -87,7 +85,7 @@ struct run_start run_start_in(struct objstore *s, const struct home *h, const st
 {
 	struct home_beginning from;
 
-	return run_start_of(s, h, directory_format(d), user, home_beginning_of(d, user, &from) ? &from : NULL, lane);
+	return run_start_of(s, h, user, home_beginning_of(d, user, &from) ? &from : NULL, lane);
 }
 
 bool home_advance(struct home *h, uint32_t lane, const struct run_start *run)
@@ -97,6 +95,8 @@ bool home_advance(struct home *h, uint32_t lane, const struct run_start *run)
 	const struct stamp stamp = { is_raised ? least : h->clock + 1, lane };
 	bool shortens;
 
+	if (h->clock > 0) /* the first state has only the marks of the user's record (home_first) */
+		home_add_marks(h, FORMAT_MAX, stamp, h->clock);
 	if (begins)
 		home_take_runs(h, runs_begin(home_past(h), stamp, run->id));
 	if (begins && run->born && (born_of(h) == 0 || run->born < born_of(h))) {

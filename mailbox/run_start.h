@@ -17,7 +17,7 @@ struct refused;
 
 #define RUN_FLOOR_MAX 2080000000u /* ours: reached after 33 years, and 67 million below 2^31 */
 
-/* All zeros: the change extends the open range of its lane, as before format 6. */
+/* All zeros: the change extends the open range of its lane. */
 struct run_start {
 	uint64_t id;    /* objstore/run.h */
 	uint32_t floor; /* the least UID and clock of the change */
@@ -41,9 +41,8 @@ int64_t run_floor_uidvalidity(uint32_t floor, int64_t time_s);
 /* Returns the least clock of a change to the directory by the run `id`. */
 uint64_t directory_floor(uint64_t id);
 
-/* Returns what a change of `lane` to `h` carries.  `format` is the cluster's; `user` is NULL if the directory has no
- * record with that key. */
-struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format, struct view key,
+/* Returns what a change of `lane` to `h` carries.  `user` is NULL if the directory has no record with that key. */
+struct run_start run_start_of(struct objstore *s, const struct home *h, struct view key,
 			      const struct home_beginning *user, uint32_t lane);
 /* The same for the account with that key in `d`. */
 struct run_start run_start_in(struct objstore *s, const struct home *h, const struct directory *d, struct view user,

@@ -14,9 +14,8 @@
 #define MARK_PLAIN      "="
 #define MARK_COMPRESSED "z"
 
-#define PLAIN_MAX            (64u << 10)  /* bytes; the most that release 1.0 reads */
-#define COMPRESSED_MAX       (380u << 10) /* bytes; in base64, they fit RECORD_LEN_MAX */
-#define FORMAT_LARGE_SCRIPTS 6u
+#define PLAIN_MAX      (64u << 10)  /* bytes; a longer script is compressed */
+#define COMPRESSED_MAX (380u << 10) /* bytes; in base64, they fit RECORD_LEN_MAX */
 
 struct view home_active_script(const struct home *h)
 {
@@ -152,16 +151,6 @@ enum fail script_check_new(const struct table_records *all, struct view name, st
 	if (!is_there && all->n >= SIEVE_SCRIPTS_MAX)
 		return fail_with(why, FAIL_FULL, "this user already has %zu scripts: remove one first", all->n);
 	return FAIL_NONE;
-}
-
-enum fail script_check_format(const struct op *op, unsigned format, struct failure *why)
-{
-	if (format >= FORMAT_LARGE_SCRIPTS || !view_equal(op->target, SCRIPTS_TABLE) ||
-	    !view_starts(op->edits, VIEW("+" TEXT_KEY " " MARK_COMPRESSED)))
-		return FAIL_NONE;
-	return fail_with(why, FAIL_REFUSED,
-			 "a script over %s needs format %u, which begins when all nodes are upgraded",
-			 units_size(PLAIN_MAX).s, FORMAT_LARGE_SCRIPTS);
 }
 
 static struct op *record_op(struct view name)

@@ -33,8 +33,6 @@ enum fail home_read_script(const struct home *h, struct source *s, struct view n
 /* Checks that the script may be stored in addition to `all`.  FAIL_REFUSED: invalid name, or the text is too long.
  * FAIL_FULL: too many scripts.  text.at is NULL if only the length is known. */
 enum fail script_check_new(const struct table_records *all, struct view name, struct view text, struct failure *why);
-/* FAIL_REFUSED: the OP_RECORD stores a script that nodes of this format cannot read. */
-enum fail script_check_format(const struct op *op, unsigned format, struct failure *why);
 
 /* Return ops that change the scripts. */
 struct op *script_put_op(struct view name, struct view text, int64_t now_s);

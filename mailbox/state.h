@@ -143,8 +143,12 @@ FAIL_CHECK enum fail mailbox_learn_keyword(struct mailbox *m, struct view keywor
 /* A copy to be changed: shares entries and lines, in constant time. */
 struct home *home_copy(const struct home *h);
 struct run_start;
-/* Makes a copy the state of the lane's next change, whose stamp has h->clock.  True if `run` made a difference. */
+/* Makes a copy the state of the lane's next change, whose stamp has h->clock.  It gets the marks that it lacks.  True if
+ * `run` made a difference. */
 bool home_advance(struct home *h, uint32_t lane, const struct run_start *run);
+/* Adds the marks up to that of `format` that the state lacks.  If that of format 3 is among them, the messages that came in up to
+ * `undated_clock` have no arrival time. */
+void home_add_marks(struct home *h, unsigned format, struct stamp stamp, uint64_t undated_clock);
 /* Sets h->runs and its line.  Takes over the reference. */
 void home_take_runs(struct home *h, struct runs *runs);
 /* Puts the mailbox under its name into the home, instead of what had that name. */

@@ -5,7 +5,7 @@
  * (E3) An entry gets the merge's MODSEQ if the other side still showed the message.
  * (E4) If a UID vanishes in the merge without an entry, the entries are complete only from the merge on.
  * (E5) An entry takes the better stored form of the other side's entry, or of the message that it still showed.
- * (E6) From format 6 on, the result also says since when every message that left has an entry, which E4 does not
+ * (E6) The result also says since when every message that left has an entry, which E4 does not
  * affect. */
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
@@ -59,18 +59,13 @@ static void raise(uint64_t *a, uint64_t b)
 		*a = b;
 }
 
-static bool has_runs(const struct join *j)
-{
-	return home_format(j->sides[0]) >= FORMAT_RUNS || home_format(j->sides[1]) >= FORMAT_RUNS;
-}
-
 /* (E1) A side that still has the message has not seen its deletion, but another change with that stamp. */
 static bool has_expired_on(struct burying *b, unsigned side, const struct message *entry)
 {
 	struct message shown;
 
 	return seen_has(&b->join->seen[side], entry->deleted) &&
-	       !(has_runs(b->join) && is_shown(b, side, entry->uid, &shown) && guid_equal(&shown.guid, &entry->guid));
+	       !(is_shown(b, side, entry->uid, &shown) && guid_equal(&shown.guid, &entry->guid));
 }
 
 static void join_single(struct burying *b, const struct message *m, unsigned side)
@@ -216,7 +211,7 @@ enum fail join_deleted(struct join *j, const struct group *g, unsigned base, str
 	struct burying b = { .join = j, .group = g, .base = base, .mail = m->info.deleted_mail, .why = why };
 	enum fail f;
 
-	if (!join_keeps_deleted(g) && !(has_runs(j) && mailbox_has_had_mail(m)))
+	if (!join_keeps_deleted(g) && !mailbox_has_had_mail(m))
 		return FAIL_NONE;
 	join_facts(&b);
 	f = join_diff_deleted(j, g, base, join_one, &b, why);
@@ -228,7 +223,7 @@ enum fail join_deleted(struct join *j, const struct group *g, unsigned base, str
 		m->info.deleted_mail = b.mail;
 		f = look_for_nameless(&b, m, why);
 	}
-	m->info.deleted_mail.untraced = has_runs(j) && b.untraced < m->info.deleted_mail.since ? b.untraced : 0;
+	m->info.deleted_mail.untraced = b.untraced < m->info.deleted_mail.since ? b.untraced : 0;
 	if (f == FAIL_NONE && m->deleted && !m->deleted->top->present)
 		m->info.deleted_mail.oldest = 0;
 	mem_free(b.edits);
@@ -285,8 +280,7 @@ enum fail join_deleted_mailboxes(struct join *j, const struct home_table *const 
 	if (worst == FAIL_NONE) {
 		take_mailboxes(j, sides, 0, next);
 		take_mailboxes(j, sides, 1, next);
-		if (home_format(j->sides[0]) >= FORMAT_PARTS || home_format(j->sides[1]) >= FORMAT_PARTS)
-			worst = prefer_converted(j, sides, next, why);
+		worst = prefer_converted(j, sides, next, why);
 	}
 	if (worst == FAIL_NONE) {
 		while (next->n > DELETED_MAILBOXES_MAX)

@@ -6,9 +6,9 @@
  *
  *  (D4) A node that was given two lanes on two sides may have worked with both: the one that it has no more counts as used.
  *  (D5) An alias that is left without targets goes; a domain that still has users or aliases stays.
- *  (D6) From format 6 on, a key that one side has retired loses its user.  A domain stays if it has a retirement that
+ *  (D6) A key that one side has retired loses its user.  A domain stays if it has a retirement that
  *       the other side has not seen.
- *  (D7) From format 6 on, a setting that one side made for a user ends if the other side's change to that user ends it, or has given
+ *  (D7) A setting that one side made for a user ends if the other side's change to that user ends it, or has given
  *       the address away (mailbox/users/references.h). */
 #include <assert.h>
 
@@ -98,8 +98,7 @@ static bool stays(const struct joining *j, enum directory_table t, const struct 
 		return true;
 	if (t != DIRECTORY_DOMAINS)
 		return false;
-	return has_addresses(j->next, r->name) ||
-	       (directory_format(j->next) >= USER_RETIRE_FORMAT && has_unseen_retirement(r, &j->seen[!s]));
+	return has_addresses(j->next, r->name) || has_unseen_retirement(r, &j->seen[!s]);
 }
 
 /* Returns a reference to what becomes of a record that differs, or NULL if it goes.  One of `of` may be NULL. */
@@ -219,13 +218,10 @@ static enum fail run(struct joining *j, struct change *c, struct failure *why)
 
 	for (unsigned t = DIRECTORY_TABLES; t-- > 0;) /* domains last: they ask for users and aliases */
 		join_table(j, (enum directory_table)t);
-	if (directory_format(j->next) >= USER_RETIRE_FORMAT) {
-		drop_retired_users(j);
-		references_merge(j->next, j->sides);
-	}
+	drop_retired_users(j);
+	references_merge(j->next, j->sides);
 	join_others(j);
-	if (directory_format(j->next) >= FORMAT_RUNS)
-		j->next->runs = runs_shorten(runs_merge(directory_past(j->sides[0]), directory_past(j->sides[1])), &j->next->seen);
+	j->next->runs = runs_shorten(runs_merge(directory_past(j->sides[0]), directory_past(j->sides[1])), &j->next->seen);
 	f = directory_write(j->next, j->sides[0], c, &root, why);
 	if (f == FAIL_NONE)
 		write_commit(j, &root, c);

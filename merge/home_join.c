@@ -26,7 +26,7 @@ bool home_is_ancestor(const struct home *y, const struct home *x)
 }
 
 /* The name of the join of two commits, in order of id: no local change has such a tag. */
-static unsigned tag_of(const struct oid *a, const struct oid *b, unsigned first)
+static unsigned tag_of(const struct oid *a, const struct oid *b)
 {
 	uint8_t both[2 * OID_LEN];
 	struct oid sum;
@@ -37,17 +37,16 @@ static unsigned tag_of(const struct oid *a, const struct oid *b, unsigned first)
 	sum = object_id(OBJECT_BLOB, view_of(both, sizeof(both)));
 	for (unsigned i = 0; i < 4; i++)
 		n = n << 8 | sum.at[i];
-	return first + n % (MODSEQ_TAG_MAX + 1 - first);
+	return JOIN_TAG_FIRST_2 + n % (MODSEQ_TAG_MAX + 1 - JOIN_TAG_FIRST_2);
 }
 
 static struct home *next_of(const struct home *a, const struct home *b)
 {
 	struct home *h = home_empty();
-	unsigned first = home_format(a) > 1 || home_format(b) > 1 ? JOIN_TAG_FIRST_2 : JOIN_TAG_FIRST;
 
 	h->joined = true;
 	h->clock = (a->clock > b->clock ? a->clock : b->clock) + 1;
-	h->modseq = modseq_of_join(h->clock, tag_of(&a->commit, &b->commit, first));
+	h->modseq = modseq_of_join(h->clock, tag_of(&a->commit, &b->commit));
 	lanes_copy(&h->seen, &a->seen);
 	lanes_raise(&h->seen, &b->seen);
 	return h;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "merge/join.h"
+#include "objstore/format.h"
 
 #include "lib/base/banned.h"
 
@@ -300,6 +301,7 @@ void join_lines(struct join *j)
 	struct stamp stamp = { j->next->clock, 0 }; /* no rule asks whether it was seen */
 
 	merge_lines(j);
+	home_add_marks(j->next, FORMAT_MAX, stamp, stamp.clock);
 	set_joins(j, stamp);
 	home_take_runs(j->next, runs_merge(home_past(j->sides[0]), home_past(j->sides[1])));
 	set_absorbed(j, stamp);

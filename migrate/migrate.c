@@ -107,7 +107,7 @@ void migrate_run(struct migration *m)
 	struct failure why;
 
 	m->credentials = (struct failure){ FAIL_NONE };
-	if (objstore_require_format(m->store, FORMAT_MAX, &why) != FAIL_NONE)
+	if (objstore_raise_format(m->store, &why) != FAIL_NONE)
 		log_failure(FORMAT_FILE, VIEW_NONE, &why);
 	if (is_empty || directory_check_own(*m->directory, m->id, NULL) != FAIL_NONE)
 		return;

@@ -16,7 +16,7 @@ struct parts *pieces_cut_from(struct view message, size_t body_min);
 
 /* True if the op brings a large message that is still whole.  Reads none of its bytes. */
 bool pieces_are_due(const struct op *op);
-/* Cuts the messages of an op that has not been applied, for an account of FORMAT_PARTS or later. */
+/* Cuts the messages of an op that has not been applied. */
 void pieces_cut_op(struct op *op);
 
 /* Returns the message cut as above, or as one piece, and sealed to `public`.  NULL: it is empty, and stays as it is. */
@@ -26,7 +26,7 @@ struct parts *pieces_seal_labelled(struct view message, const struct age_key *pu
 				   struct rng *rng);
 /* True if the op brings a message into a mailbox that is not sealed to that key yet.  Reads none of its bytes. */
 bool pieces_sealing_is_due(const struct op *op, const struct age_key *public);
-/* Seals those messages, for an account of FORMAT_SEALED or later.  `label_key` is as above. */
+/* Seals those messages.  `label_key` is as above. */
 void pieces_seal_op(struct op *op, const struct age_key *public, const struct age_key *label_key, struct rng *rng);
 
 #endif

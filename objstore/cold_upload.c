@@ -120,7 +120,7 @@ static bool is_all_local(const struct objstore *s, const struct pack *p)
 
 static enum fail enlist(struct objstore *s, struct pack *p, struct failure *why)
 {
-	enum fail result = objstore_require_format(s, FORMAT_COLD, why);
+	enum fail result = objstore_raise_format(s, why);
 
 	if (!result)
 		result = cold_pack_save(p, why);

@@ -56,7 +56,6 @@ struct making {
 	struct listed *listed;
 	size_t moves_len, objects_len;
 	uint64_t changes;
-	unsigned format; /* the highest that they require */
 	bool frees; /* one of them does, and has no estimate */
 	uint64_t freed_bytes; /* by the others */
 };
@@ -151,7 +150,6 @@ static void note_change(struct making *m, const struct change *c)
 {
 	m->objects_len += change_objects_len(c);
 	m->changes++;
-	m->format = c->format > m->format ? c->format : m->format;
 	m->frees |= c->frees && !c->freed_bytes;
 	m->freed_bytes += c->freed_bytes;
 }
@@ -368,8 +366,8 @@ static void commit_taken(struct objstore *s, struct change *taken)
 			fail_change(s, c, &why);
 	}
 	run_state_save(s);
-	if (m.format)
-		result = format_file_raise(s->disk, m.format, &s->format, &why); /* (G1) */
+	if (m.changes) /* older programs are shut out before the store has anything that they would misread */
+		result = format_file_raise(s->disk, &s->format, &why);
 	if (m.changes && !result) {
 		int64_t start = clock_steady_us(clock_system());
 

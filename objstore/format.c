@@ -38,44 +38,26 @@ enum fail format_file_read(struct disk *d, unsigned *out, struct failure *why)
 	return f;
 }
 
-enum fail format_file_raise(struct disk *d, unsigned format, unsigned *known, struct failure *why)
+enum fail format_file_raise(struct disk *d, unsigned *known, struct failure *why)
 {
-	unsigned number = format < FORMAT_FIRST_GUARDED ? 1 : format; /* (G3) */
 	char text[sizeof(PREFIX "4294967295\n")];
 	enum fail f;
 
-	if (number <= *known) /* (G2) */
+	if (*known == FORMAT_MAX)
 		return FAIL_NONE;
-	(void)snprintf(text, sizeof(text), PREFIX "%u\n", number);
+	(void)snprintf(text, sizeof(text), PREFIX "%u\n", FORMAT_MAX);
 	f = file_write(d, ".", FORMAT_FILE, view_str(text), why);
 	if (f == FAIL_NONE)
-		__atomic_store_n(known, number, __ATOMIC_RELEASE); /* objstore_format takes no lock */
+		*known = FORMAT_MAX;
 	return f;
 }
 
-/* A record may name any number, but this program must be able to open its own store. */
-static unsigned supported(unsigned format)
-{
-	return format < FORMAT_MAX ? format : FORMAT_MAX;
-}
-
-void change_require_format(struct change *c, unsigned format)
-{
-	if (format >= FORMAT_FIRST_GUARDED && format > c->format)
-		c->format = supported(format);
-}
-
-unsigned objstore_format(struct objstore *s)
-{
-	return __atomic_load_n(&s->format, __ATOMIC_ACQUIRE);
-}
-
-enum fail objstore_require_format(struct objstore *s, unsigned format, struct failure *why)
+enum fail objstore_raise_format(struct objstore *s, struct failure *why)
 {
 	enum fail f;
 
 	pthread_mutex_lock(&s->commit_lock);
-	f = format_file_raise(s->disk, supported(format), &s->format, why);
+	f = format_file_raise(s->disk, &s->format, why);
 	pthread_mutex_unlock(&s->commit_lock);
 	return f;
 }

@@ -182,7 +182,6 @@ struct change {
 	size_t n_pins, room_pins;
 	const char *ref;                  /* in arena */
 	struct oid old, new;
-	unsigned format;                  /* change_require_format; 0: any program may open the store */
 	struct task task;                 /* run() is posted to `home` once the fate is known */
 	struct runq *home;
 	void *owner;                      /* the submitter's */

@@ -16,7 +16,6 @@
 
 #define MODE_FILE    "promisor"
 #define MODE_TEXT    "This node lacks some message bodies on purpose.  Do not remove this file.\n"
-#define FORMAT       4u /* the first with promised objects */
 #define UID_DIGITS   8u
 #define GUID_DIGITS  32u
 #define PIECE_DIGITS 3u
@@ -85,7 +84,7 @@ enum fail objstore_begin_promises(struct objstore *s, struct failure *why)
 	if (objstore_is_promisor(s))
 		return FAIL_NONE;
 	collector_lock_awaited(s);
-	result = objstore_require_format(s, FORMAT, why);
+	result = objstore_raise_format(s, why);
 	if (!result)
 		result = file_write(s->disk, ".", MODE_FILE, VIEW(MODE_TEXT), why); /* (P1) */
 	if (!result) {

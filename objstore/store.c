@@ -125,7 +125,7 @@ static enum fail make_files(struct disk *d, struct failure *why)
 	if (!result)
 		result = packed_refs_write(d, &none, 0, why);
 	if (!result)
-		result = format_file_raise(d, 1, &format, why); /* with it, the store is there */
+		result = format_file_raise(d, &format, why); /* with it, the store is there */
 	return result;
 }
 
@@ -157,12 +157,15 @@ static void log_rebuilt(const char *file, enum fail written, const struct failur
 		log_say(LOG_WARN, "file-rebuilt", "file", file, "meaning", "it was damaged or missing", NULL);
 }
 
-/* A lost file is not rebuilt here: only the caller can tell the format of the contents. */
 static enum fail check_format(struct objstore *s, struct failure *why)
 {
 	enum fail result = format_file_read(s->disk, &s->format, why);
+	struct failure unwritten;
 
-	return (result == FAIL_NOTFOUND || result == FAIL_CORRUPT) && was_used(s->disk) ? FAIL_NONE : result;
+	if ((result != FAIL_NOTFOUND && result != FAIL_CORRUPT) || !was_used(s->disk))
+		return result;
+	log_rebuilt(FORMAT_FILE, format_file_raise(s->disk, &s->format, &unwritten), &unwritten);
+	return FAIL_NONE;
 }
 
 /* Git needs HEAD and the empty directories; copying tools drop those. */

@@ -96,7 +96,6 @@ static void take_directory(struct exchange_worker *w, struct directory *d)
 	w->directory = d;
 	env->lane = directory_lane(d, me);
 	env->alone = directory_members(d) < 2;
-	env->format = directory_format(d);
 	lane_set_unref(&env->used);
 	env->used = known ? lanes_used_alone(d, &n) : NULL;
 	env->is_lane_contested = known && directory_lane_is_contested(d, me, env->lane);

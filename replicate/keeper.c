@@ -364,7 +364,6 @@ void flight_launch(struct keeper *k, struct flight *p)
 		return;
 	change_move_ref(p->change, k->ref, k->tip ? home_commit(k->tip) : &(struct oid){ { 0 } },
 			home_commit(p->after));
-	change_require_format(p->change, home_format(p->after));
 	p->change->frees |= p->fetched != NULL; /* a state that comes whole may have deleted anything */
 	keeper_estimate_freed(k, p);
 	home_unref(&k->tip);
@@ -392,8 +391,8 @@ static void note_step(struct keeper *k, struct flight *p)
 {
 	op_keep_asked(p->op, &p->result);
 	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->kind == OP_REPLACE || p->op->n_pieces ||
-	    p->op->steps || p->result.skips_numbers)
-		replica_jumped(k->replica, p->after); /* the wire format has no such op */
+	    p->op->steps || p->result.skips_numbers || !home_is_marked(k->tip))
+		replica_jumped(k->replica, p->after); /* the wire format has no such op, or peers may make another commit of it */
 	else
 		replica_step(k->replica, p->after, p->op);
 	op_release_parts(p->op);
@@ -408,15 +407,15 @@ struct run_start keeper_run(struct keeper *k, const struct home *h)
 	struct keeper_env *env = k->env;
 	struct home_beginning user = { 0 };
 	const struct view key = view_str(k->user);
-	struct run_start start = run_start_of(env->store, h, env->format, key, env->user(env, key, &user) ? &user : NULL, env->lane);
+	struct run_start start = run_start_of(env->store, h, key, env->user(env, key, &user) ? &user : NULL, env->lane);
 
-	start.refused = start.id ? keeper_refused(k) : NULL;
+	start.refused = keeper_refused(k);
 	return start;
 }
 
 static bool keeps_deleted(const struct keeper *k)
 {
-	return home_format(k->tip) > 1 && (keeper_retains_deleted(k) || keeper_must_keep_deleted(k));
+	return keeper_retains_deleted(k) || keeper_must_keep_deleted(k);
 }
 
 /* Kinds whose result does not depend on chance travel without their seed. */
@@ -426,7 +425,7 @@ static void prepare(struct keeper *k, struct op *op)
 
 	op->lane = k->env->lane;
 	op->run = keeper_run(k, k->tip);
-	op->run.shortens = op->run.id && keeper_may_shorten_runs(k);
+	op->run.shortens = keeper_may_shorten_runs(k);
 	lane_set_unref(&op->reachable); /* it may be applied anew */
 	op->reachable = lane_set_ref(k->env->reachable);
 	switch (op->kind) {
@@ -440,7 +439,7 @@ static void prepare(struct keeper *k, struct op *op)
 	case OP_IMPORT:
 		if (guid_is_none(&op->seed))
 			k->env->rng->fill(k->env->rng, op->seed.at, GUID_LEN);
-		op->on |= op->kind == OP_PURGE && home_format(k->tip) > 1;
+		op->on |= op->kind == OP_PURGE;
 		break;
 	case OP_MOVE:
 	case OP_EXPUNGE:
@@ -451,11 +450,6 @@ static void prepare(struct keeper *k, struct op *op)
 	case OP_REPLACE:
 		op->on = keeps_deleted(k);
 		k->env->rng->fill(k->env->rng, op->seed.at, GUID_LEN);
-		break;
-	case OP_FORMAT:
-	case OP_RECORD:
-		op->format = k->env->format;
-		op->seed = none;
 		break;
 	default:
 		op->seed = none;
@@ -505,7 +499,7 @@ void keeper_put_first(struct keeper *k, struct op *op)
 		k->waiting.last = &first->next;
 }
 
-/* The next op; before this node's first one in a home of an older format, the op that changes that. */
+/* The next op; or one that must come before it for the sake of a thin node. */
 static struct flight *next_waiting(struct keeper *k)
 {
 	struct flight *p = k->waiting.first;
@@ -513,7 +507,7 @@ static struct flight *next_waiting(struct keeper *k)
 
 	if (p->applying || p->op->kind == OP_FORMAT || p->op->kind == OP_FORGET)
 		return p;
-	op = home_format(k->tip) < k->env->format ? op_create(OP_FORMAT) : keeper_thin_prelude(k, p);
+	op = keeper_thin_prelude(k, p);
 	if (op)
 		keeper_put_first(k, op);
 	return k->waiting.first;

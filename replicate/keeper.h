@@ -70,7 +70,6 @@ struct keeper_env {
 	bool (*user)(struct keeper_env *env, struct view name, struct home_beginning *out);
 
 	uint32_t lane;          /* ours */
-	unsigned format;        /* that homes have from now on */
 	bool keeps_deleted;     /* what is deleted can be had back, while there is room on the disk */
 	int64_t keep_deleted_s; /* for how long; limited peers cannot shorten that */
 	bool limited;           /* this node holds only some users */

@@ -129,15 +129,14 @@ static void drop_unsuited_forms(const struct keeper *k, struct op *op)
 		struct op_message *m = &op->messages[i];
 
 		m->released = (struct oid){ 0 };
-		if (home_format(k->tip) < FORMAT_PARTS ||
-		    (m->parts && !k->seal.is_on && !seal_key_id_is_none(&m->parts->key)))
+		if (m->parts && !k->seal.is_on && !seal_key_id_is_none(&m->parts->key))
 			parts_unref(&m->parts);
 	}
 }
 
-static bool must_cut(const struct keeper *k, struct flight *p)
+static bool must_cut(struct flight *p)
 {
-	const bool is_due = home_format(k->tip) >= FORMAT_PARTS && !p->is_cut && pieces_are_due(p->op);
+	const bool is_due = !p->is_cut && pieces_are_due(p->op);
 
 	p->is_cut |= is_due; /* a message may stay whole */
 	return is_due;
@@ -156,7 +155,7 @@ enum fail keeper_prepare_forms(struct keeper *k, struct flight *p)
 		drop_unsuited_forms(k, p->op);
 		if (brings_mail && k->seal.is_on)
 			p->op->note = VIEW_NONE;             /* the commit would quote the subject and the sender */
-		if (!must_seal(k, p->op) && !must_cut(k, p)) /* (F1) */
+		if (!must_seal(k, p->op) && !must_cut(p)) /* (F1) */
 			return FAIL_NONE;
 		begin_cutting(k, p);
 	}

@@ -88,8 +88,8 @@ static bool is_level_with_servers(const struct taking *t)
 }
 
 /* True if changes of that lane may still come from another member.  A full member cannot send its own changes if it was
- * rolled back, or has handed the account to a holder that has lost them, so it is not awaited for ever.  That needs
- * format 6, in which a dropped message returns if a node has it after all. */
+ * rolled back, or has handed the account to a holder that has lost them, so it is not awaited for ever.  A dropped
+ * message returns if a node has it after all. */
 static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full)
 {
 	struct keeper *k = t->keeper;
@@ -97,7 +97,7 @@ static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full
 
 	if (!k->env->awaits_lane(k->env, t->slot, lane, from_full))
 		return false;
-	if (k->env->limited || k->env->format < FORMAT_RUNS || misses_server(t) ||
+	if (k->env->limited || misses_server(t) ||
 	    !(is_stray || k->env->awaits_lane(k->env, t->slot, lane, true)))
 		return true;
 	if (has_heard_all(t) && (is_stray || is_level_with_servers(t)))

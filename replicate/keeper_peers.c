@@ -169,6 +169,12 @@ static struct home *pin_base(struct keeper *k, struct step_bases *b, const struc
 	return h;
 }
 
+/* Release 1.1 sends such steps, and makes other commits of them.  FAIL_NOTFOUND has the result fetched. */
+static enum fail fail_unmarked(struct failure *why)
+{
+	return fail_with(why, FAIL_NOTFOUND, "a step from a state of an older format is not replayed");
+}
+
 static enum fail apply_join(struct taking *t, struct home *from, const struct oid *with, struct home **out, struct failure *why)
 {
 	struct home *other = pin_base(t->keeper, &t->made_from, with);
@@ -176,6 +182,8 @@ static enum fail apply_join(struct taking *t, struct home *from, const struct oi
 
 	if (!other)
 		return fail_with(why, FAIL_NOTFOUND, "a state that was merged on another node is unknown here");
+	if (!home_is_marked(from) && !home_is_marked(other))
+		return fail_unmarked(why);
 	return home_join(from, other, t->source, out, t->change, &report, why);
 }
 
@@ -187,6 +195,8 @@ static enum fail apply_op(struct taking *t, struct home *from, struct op *op, st
 		return fail_with(why, FAIL_REFUSED, "its steps are of a lane that does not exist");
 	if (!keeper_may_replay(t->keeper, t->slot, op))
 		return fail_with(why, FAIL_NOTFOUND, "this step is not taken from a limited node");
+	if (!home_is_marked(from))
+		return fail_unmarked(why);
 	if (!t->applying)
 		t->applying = applying_create(from, op, t->change, &t->result);
 	f = applying_run(t->applying, t->source, out, why);

@@ -85,12 +85,6 @@ static bool predates_node(const struct keeper *k)
 	       keeper_has_other_holder(k);
 }
 
-/* Older releases do not answer a request without a commit. */
-static bool can_ask(const struct keeper *k)
-{
-	return k->env->format >= FORMAT_PLACEMENT;
-}
-
 static bool is_made_from_nothing(const struct keeper *k, const struct home *h)
 {
 	return !has_changes_of_others(k, h) && (home_clock(h) == KEEPER_FIRST_CLOCK || predates_node(k));
@@ -100,9 +94,8 @@ static bool is_made_from_nothing(const struct keeper *k, const struct home *h)
 static bool lacks_account(const struct keeper *k)
 {
 	const bool is_outstanding = (k->missed && k->readers.has_heard) || servers_ahead(k);
-	const bool has_heard = k->readers.has_heard || (!can_ask(k) && linked_servers(k));
 
-	return is_made_from_nothing(k, k->tip) && (is_outstanding || (!has_heard && predates_node(k)));
+	return is_made_from_nothing(k, k->tip) && (is_outstanding || (!k->readers.has_heard && predates_node(k)));
 }
 
 static void note_pending(void *is_found, struct mailbox *m)
@@ -153,7 +146,7 @@ static bool clients_move(const struct keeper *k)
 
 static void ask_servers(struct keeper *k, bool lacks)
 {
-	const uint64_t linked = can_ask(k) ? linked_servers(k) : 0;
+	const uint64_t linked = linked_servers(k);
 	const uint64_t silent = k->readers.silent & ~transferring(k, clients_move(k) ? k->readers.silent : 0);
 	uint64_t sent = 0;
 	struct keeper_reader *r;
@@ -267,7 +260,7 @@ bool keeper_is_arriving(const struct keeper *k)
 /* Once a client has seen a server's state, the one that arrives first may be too old for it. */
 static bool is_slow_to_arrive(const struct keeper *k, bool lacks)
 {
-	if (!keeper_is_laptop(k) || k->env->format < FORMAT_RUNS || !servers_ahead(k))
+	if (!keeper_is_laptop(k) || !servers_ahead(k))
 		return false;
 	return keeper_is_arriving(k) || (lacks && k->fetching && keeper_now_ms(k) - k->fetching_since_ms >= ARRIVAL_MS);
 }
@@ -339,9 +332,9 @@ static bool needs_theirs(const struct keeper *k, const struct keeper_reader *r)
 }
 
 /* Changes that were built on each other fail together, and count once. */
-static void ask_again(const struct keeper *k, struct keeper_reader *r, uint64_t server)
+static void ask_again(struct keeper_reader *r, uint64_t server)
 {
-	r->misses += can_ask(k) ? !(r->unasked & server) : MISSES_MAX;
+	r->misses += !(r->unasked & server);
 	if (r->misses >= MISSES_MAX)
 		return;
 	r->unasked |= server;
@@ -363,7 +356,7 @@ void keeper_note_missed(struct keeper *k, unsigned slot)
 		}
 	DL_FOREACH(k->readers.first, r)
 		if (needs_theirs(k, r))
-			ask_again(k, r, UINT64_C(1) << slot);
+			ask_again(r, UINT64_C(1) << slot);
 }
 
 void keeper_check_readers(struct keeper *k)

@@ -138,8 +138,8 @@ void keeper_begin_hold(struct keeper *k, struct renumbering_plan *plan, struct h
 	}
 	home_unref(&k->hold.merged);
 	k->hold.merged = home_ref(after);
-	/* Format 1 has no tables.  A former holder leaves the records to the holders. */
-	while (plan->records.n && k->env->format > 1 && !keeper_is_stray(k))
+	/* A former holder leaves the records to the holders. */
+	while (plan->records.n && !keeper_is_stray(k))
 		keeper_put_first(k, plan->records.at[--plan->records.n]);
 	keeper_wants_tick(k);
 }

@@ -89,10 +89,14 @@ static bool is_continuation(const struct taking *t, const struct home *after)
 	return is_replayed;
 }
 
-/* A peer would not merge two states of which one seems to include the other. */
+/* A peer would not merge two states of which one seems to include the other, and may merge two unmarked states in
+ * another way. */
 static bool can_replay_merge(const struct taking *t)
 {
-	return home_is_ancestor(t->theirs, t->keeper->tip) == home_is_ancestor(t->keeper->tip, t->theirs);
+	const struct home *ours = t->keeper->tip;
+
+	return home_is_ancestor(t->theirs, ours) == home_is_ancestor(ours, t->theirs) &&
+	       (home_is_marked(ours) || home_is_marked(t->theirs));
 }
 
 /* Commits `after`: the peer's state, if that contains all of ours, or else the merge of both. */

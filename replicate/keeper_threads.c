@@ -59,8 +59,8 @@ bool keeper_thread_messages(struct keeper *k, struct flight *p)
 {
 	struct threading_job *t;
 
-	if (p->is_threaded || !k->env->threading || home_format(k->tip) < 2 || !threader_concerns(p->op))
-		return false; /* format 1 has no tables */
+	if (p->is_threaded || !k->env->threading || !threader_concerns(p->op))
+		return false;
 	if (k->threader_is_stale)
 		threader_destroy(&k->threader);
 	k->threader_is_stale = false;

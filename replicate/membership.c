@@ -4,7 +4,6 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "mailbox/directory_index.h"
-#include "mailbox/store_format.h"
 #include "mailbox/thin/leaver.h"
 #include "mailbox/voucher.h"
 #include "objstore/run.h"
@@ -515,7 +514,6 @@ static enum fail join(struct objstore *s, const struct node_id *me, struct direc
 		f = directory_join(ours, theirs, &joined, c, &report, why);
 	if (f == FAIL_NONE && !oid_equal(directory_commit(joined), directory_commit(ours))) {
 		change_move_ref(c, DIRECTORY_REF, directory_commit(ours), directory_commit(joined));
-		change_require_format(c, directory_format(joined));
 		f = objstore_commit(s, c, why);
 		if (f != FAIL_NONE)
 			directory_unref(&joined);
@@ -600,7 +598,6 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
 	}
 	away = change_create();
 	fetched_rely_on_pins(theirs);
-	store_format_require_for_records(theirs->objects);
 	f = move_fetched_ref(s, theirs->objects, &theirs->commit, why);
 
 	if (f == FAIL_NONE)

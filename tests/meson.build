@@ -3,7 +3,7 @@ test('banned-calls-fortified', find_program('clang-22', native: true), suite: 'u
   args: ['-x', 'c', '-std=c23', '-D_GNU_SOURCE', '-O2', '-D_FORTIFY_SOURCE=3', '-Werror', '-fsyntax-only',
     meson.project_source_root() / 'lib/base/banned.h'])
 # What several programs of the tests are linked with; it is built once.
-tests_share = static_library('tests_share', 'crash/disk_sim.c', 'merge/memory.c', 'merge/tables.c',
+tests_share = static_library('tests_share', 'crash/disk_sim.c', 'merge/memory.c', 'merge/old_states.c', 'merge/tables.c',
   'unit/peers_help.c', 'unit/store_help.c', c_args: shown['all'], dependencies: [cmocka, threads])
 process_test_tools = []
 subdir('unit')

@@ -30,7 +30,6 @@ static struct op *create_removal(struct node_host *host, struct entry_id id)
 	op->author = VIEW("posthorn");
 	op->node = view_str(host->name);
 	op->lane = op->writer = directory_lane(d, identity_id(host->identity));
-	op->format = directory_format(d);
 	directory_unref(&d);
 	return op;
 }

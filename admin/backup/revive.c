@@ -138,7 +138,6 @@ static enum fail copy_state(struct reviving *r, const struct home *state, struct
 		(void)change_add(r->state, OBJECT_COMMIT, buf_view(&bytes));
 		home_ref_name(r->user, ref);
 		change_move_ref(r->state, ref, &(struct oid){ 0 }, home_commit(state));
-		change_require_format(r->state, home_format(state));
 		f = objstore_commit(r->ctx->host->store, r->state, why);
 	}
 	buf_finish(&bytes);

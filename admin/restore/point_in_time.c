@@ -412,7 +412,7 @@ static int64_t kept_since(const struct point_in_time *p)
 	int64_t keep_s = conf->keep_deleted_s, now = clock_unix_s(p->ctx->host->clock);
 
 	conf_unref(&conf);
-	return keep_s > 0 && home_format(p->now) > 1 ? now - keep_s : INT64_MAX;
+	return keep_s > 0 ? now - keep_s : INT64_MAX;
 }
 
 /* Fails with the oldest time that can be restored, plus a margin so that it is still valid once typed. */

@@ -114,14 +114,14 @@ static void write_commit(struct amending *a, const struct oid *parent)
 	buf_finish(&subject);
 }
 
-/* Notes the sides of which `is` may have lost a message without a trace.  Format 1 has no traces. */
+/* Notes the sides of which `is` may have lost a message without a trace. */
 static enum fail find_suspects(struct amending *a, struct home *is, struct failure *why)
 {
 	struct home *const sides[2] = { a->was, a->is_trusted && is != a->by->theirs ? a->by->theirs : NULL };
 	enum fail f = FAIL_NONE;
 
-	for (unsigned i = 0; i < 2 && f == FAIL_NONE && home_format(is) > 1; i++) {
-		if (!sides[i] || sides[i] == is || home_format(sides[i]) == 1)
+	for (unsigned i = 0; i < 2 && f == FAIL_NONE; i++) {
+		if (!sides[i] || sides[i] == is)
 			continue;
 		f = containers_may_lack(sides[i], is, a->source, &a->may_lack[i], why);
 		if (f == FAIL_NONE && a->by->run.id != 0)
@@ -151,7 +151,7 @@ static enum fail keep_mail(struct amending *a, struct failure *why)
 		if (f == FAIL_NONE && (a->lacks_queued[i] || (a->reused.n > 0 && a->is_trusted && a->by->run.id != 0)))
 			f = amending_return_queued(a, sides[i], why);
 	}
-	if (f == FAIL_NONE && !a->is_trusted && home_format(a->was) > 1) /* format 1 has no deleted mail */
+	if (f == FAIL_NONE && !a->is_trusted)
 		f = amending_retain(a, a->was, RETAIN_ALL, why);
 	return f;
 }
@@ -213,10 +213,8 @@ enum fail home_safeguard(struct home *was, struct home *is, const struct safegua
 	struct amending a = { .by = by, .was = was, .source = &over.source, .change = c };
 	enum fail f;
 
-	if (home_format(was) > 1 && home_format(is) == 1)
-		return fail_with(why, FAIL_REFUSED, "it returns the account to format 1");
-	if (home_format(is) < FORMAT_SEALED && home_was_ever_sealed(was))
-		return fail_with(why, FAIL_REFUSED, "it returns a sealed account to format %u", home_format(is));
+	if (home_is_marked(was) && !home_is_marked(is))
+		return fail_with(why, FAIL_REFUSED, "it returns the account to an older format");
 	f = find_suspects(&a, is, why);
 	return f == FAIL_NONE ? make_amendment(&a, is, amended, report, why) : f;
 }

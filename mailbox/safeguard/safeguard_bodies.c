@@ -112,8 +112,7 @@ static void disown_drops(const struct amending *a, const struct mailbox *was, st
 {
 	const uint64_t untraced = deleted_mail_untraced(&was->info.deleted_mail);
 
-	if (home_format(a->next) >= FORMAT_RUNS && !a->all_purged && a->purged.n == 0 &&
-	    untraced < m->info.deleted_mail.since)
+	if (!a->all_purged && a->purged.n == 0 && untraced < m->info.deleted_mail.since)
 		m->info.deleted_mail.untraced = untraced;
 }
 

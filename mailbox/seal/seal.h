@@ -6,8 +6,6 @@
 #include "mailbox/mailbox.h"
 #include "mailbox/seal/seal_keys.h"
 
-#define FORMAT_SEALED 5u /* the first format with sealed messages */
-
 #define SEAL_TABLE       VIEW(".seal")
 #define SEAL_STATE       VIEW("state") /* the record with the line below */
 #define SEAL_CURRENT_KEY "current"     /* the public key that new mail is encrypted to, "age1…"; "-": sealing is off */

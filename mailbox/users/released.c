@@ -144,5 +144,4 @@ void released_put(struct objstore *s, struct view user, const struct released *r
 	if (r)
 		new = add_commit(r, c);
 	change_move_ref(c, ref, &old, &new);
-	change_require_format(c, FORMAT_PLACEMENT);
 }

@@ -14,7 +14,6 @@
 #include "lib/base/progname.h"
 #include "mime/pieces.h"
 #include "mailbox/seal/seal.h"
-#include "mailbox/store_format.h"
 #include "mailbox/system_account.h"
 #include "migrate/migrate.h"
 #include "conf/conf_store.h"
@@ -185,8 +184,7 @@ static void fill_in(struct stopped *s, const struct home *h, struct view user, s
 	op->run = run_start_in(s->host.store, h, s->newest, user, op->lane);
 	s->host.rng->fill(s->host.rng, op->seed.at, GUID_LEN);
 	if (op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_MOVE || op->kind == OP_REPLACE)
-		op->on = home_format(h) > 1;
-	op->format = directory_format(s->newest);
+		op->on = true;
 }
 
 /* As replicate/keeper_cut.c does on a running node. */
@@ -200,7 +198,7 @@ static enum fail prepare_forms(struct node_host *h, const struct home *home, str
 	if (f == FAIL_NONE) {
 		pieces_seal_op(op, &public, NULL, h->rng);
 		op->note = VIEW_NONE;
-	} else if (f == FAIL_NOTFOUND && home_format(home) >= FORMAT_PARTS) {
+	} else if (f == FAIL_NOTFOUND) {
 		pieces_cut_op(op);
 	}
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
@@ -231,7 +229,6 @@ static enum fail apply_op(struct node_host *h, struct view user, struct op *op, 
 		*n = result.n;
 		if (!oid_equal(home_commit(next), &at)) {
 			change_move_ref(c, ref, &at, home_commit(next));
-			change_require_format(c, home_format(next));
 			f = objstore_commit(h->store, c, why);
 		}
 		arena_finish(&result.arena);
@@ -243,21 +240,6 @@ static enum fail apply_op(struct node_host *h, struct view user, struct op *op, 
 	return f;
 }
 
-/* As on a running node, the account gets the cluster's format before it gets mail that may be in parts, or is sealed. */
-static enum fail change_home(struct node_host *h, struct view user, struct op *op, unsigned *n, struct failure *why)
-{
-	bool needs_format = pieces_are_due(op) || op->n_arrivals || (op->kind == OP_RECORD && view_equal(op->target, SEAL_TABLE));
-	unsigned format = needs_format ? directory_format(stopped_of(h)->newest) : 0;
-	enum fail f = FAIL_NONE;
-
-	for (unsigned i = 1; i < format && f == FAIL_NONE; i++)
-		f = apply_op(h, user, op_create(OP_FORMAT), n, why); /* one step, or none */
-	if (f == FAIL_NONE)
-		return apply_op(h, user, op, n, why);
-	op_unref(&op);
-	return f;
-}
-
 static enum fail change_home_alone(struct node_host *h, struct view user, struct op *op, unsigned *n,
 				   struct failure *why)
 {
@@ -265,7 +247,7 @@ static enum fail change_home_alone(struct node_host *h, struct view user, struct
 
 	if (f == FAIL_NONE) {
 		migrate_once(stopped_of(h));
-		return change_home(h, user, op, n, why);
+		return apply_op(h, user, op, n, why);
 	}
 	op_unref(&op);
 	return f;
@@ -319,7 +301,6 @@ enum fail stopped_open(const struct conf *conf, struct node_host **out, struct f
 		s->newest = directory_empty();
 		s->host.damage = &s->damage;
 	}
-	store_format_rebuild(store, s->host.damage ? NULL : s->newest);
 	*out = &s->host;
 	return FAIL_NONE;
 }
@@ -354,7 +335,7 @@ static void serve_stopped(const struct conf *conf, int fd)
 		f = check_alone(stopped_of(h), &why);
 	if (f == FAIL_NONE) {
 		migrate_once(stopped_of(h));
-		h->change_home = change_home;
+		h->change_home = apply_op;
 		control_serve(fd, h, NULL);
 	} else {
 		control_refuse(fd, &why);

@@ -315,7 +315,7 @@ static bool begin_invitations(struct delivering *d)
 
 	for (const struct errand *p = d->errands; p; p = p->next)
 		n += has_reached_user(p);
-	if (n == 0 || d->worker->env.format < FORMAT_COLLECTIONS || !invitations_may_be_in(d->delivery))
+	if (n == 0 || !invitations_may_be_in(d->delivery))
 		return false;
 	users = arena_alloc(&d->arena, n * sizeof(users[0]));
 	n = 0;
@@ -827,7 +827,7 @@ static bool is_worth_cutting(const struct delivering *d)
 
 	while (p && (p->user.len == 0 || p->is_remote))
 		p = p->next;
-	return p && d->delivery->message->len >= PARTS_BODY_MIN && d->worker->env.format >= FORMAT_PARTS;
+	return p && d->delivery->message->len >= PARTS_BODY_MIN;
 }
 
 static bool is_worth_forming(const struct delivering *d)

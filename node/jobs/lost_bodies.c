@@ -389,7 +389,7 @@ static void visit_user(struct lost_bodies *lb, const struct directory *d, struct
 	if (h && f == FAIL_NONE && reassembled == 0 && !is_receiving &&
 	    account_is_served(lb->node->store, d, &lb->node->id, user))
 		f = displaced_retry_restore(lb->node->host, user, h, entry_repair_from_record, &reassembled, &why);
-	if (h && f == FAIL_NONE && reassembled == 0 && !is_receiving && home_format(h) >= FORMAT_PARTS &&
+	if (h && f == FAIL_NONE && reassembled == 0 && !is_receiving &&
 	    account_is_served(lb->node->store, d, &lb->node->id, user))
 		f = orphans_find(h, &source, d, &orphans, &why);
 	if (orphans.n > 0) {

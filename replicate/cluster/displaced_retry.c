@@ -246,15 +246,14 @@ enum fail displaced_retry_restore(struct node_host *host, struct view user, stru
 				  displaced_record_repair *repair, size_t *n, struct failure *why)
 {
 	struct retry_search s = { host, user, h, .retained = partial_retained(host->store, user), .repair = repair };
-	enum fail f = FAIL_NONE;
+	enum fail f;
 
 	*n = 0;
 	if (oid_is_none(&s.retained))
 		return FAIL_NONE;
 	objstore_pin(host->store, &s.retained, PIN_IMPORT);
 	source_blocking(&s.source, host->store);
-	if (home_format(h) >= FORMAT_PARTS) /* as orphans_removal needs */
-		f = restore_messages(&s, why);
+	f = restore_messages(&s, why);
 	if (f == FAIL_NONE)
 		f = restore_attachments(&s, why);
 	objstore_unpin(host->store, &s.retained, PIN_IMPORT);

@@ -7,7 +7,6 @@
 #include "replicate/cluster/joining_wire.h"
 #include "replicate/cluster/tls_peer.h"
 #include "lib/net/dial.h"
-#include "mailbox/store_format.h"
 #include "replicate/cluster/unreceived.h"
 #include "replicate/fetched.h"
 
@@ -154,7 +153,6 @@ static enum fail adopt(struct node_host *h, const struct directory *d, struct fe
 	enum fail f;
 
 	change_move_ref(came->objects, DIRECTORY_REF, directory_commit(d), &came->commit);
-	store_format_require_for_records(came->objects);
 	f = h->adopt(h, came->objects, why);
 	if (f != FAIL_NONE)
 		return f;

@@ -130,7 +130,7 @@ enum fail seal_substitute(struct node_host *host, struct view user, struct home 
 	source_blocking(&s.source, host->store);
 	f = seal_read_state(h, &s.source, &state, why);
 	s.is_sealed = !seal_key_id_is_none(&state.key);
-	if (f == FAIL_NONE && (home_was_ever_sealed(h) || (home_format(h) >= FORMAT_PARTS && !is_receiving)))
+	if (f == FAIL_NONE && (home_was_ever_sealed(h) || !is_receiving))
 		f = seal_each_message(h, NULL, &s.source, note_lacking, &s, why);
 	if (f == FAIL_NONE && s.n > 0)
 		f = substitute_all(&s, &batch, h, why);

@@ -165,7 +165,7 @@ enum fail node_try(struct node *n, bool away, struct op *op, struct op_result *r
 	op->lane = home == &n->away ? HOST_LANE_AWAY : n->lane;
 	op->reachable = lane_set_of_bits(n->reachable);
 	if (op->kind == OP_MOVE || op->kind == OP_EXPUNGE || op->kind == OP_DELETE)
-		op->on = home_format(*home) > 1;
+		op->on = true;
 	f = home_apply(*home, &source, op, &next, c, result, why);
 	if (f == FAIL_NONE && n->trouble) {
 		arena_finish(&result->arena);

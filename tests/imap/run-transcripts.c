@@ -14,8 +14,6 @@
  *     given message-max | room N
  *     given quota OCTETS [MESSAGES]          the user may keep so much mail; 0: any number
  *     given shared                           UIDs are given by lanes from here on; the node's lane is 0
- *     given kept                             what is deleted from here on leaves its name
- *     given newest-format                    the home has it from here on
  *     given guest                            client 2 is bob, with whom the user shares some mailboxes
  *     given recent                           no session has been shown what is given; else all of it has been
  *     C: a line, CRLF is put behind it       C+ the same with \r \n \0 \t \\ \xHH, nothing is put behind it
@@ -531,11 +529,6 @@ static void given(struct play *p, struct view text)
 		p->greeted = true;
 	} else if (view_equal(what, VIEW("shared"))) {
 		node_apply(p->node, op_create(OP_SHARE));
-	} else if (view_equal(what, VIEW("kept"))) {
-		node_apply(p->node, op_create(OP_FORMAT));
-	} else if (view_equal(what, VIEW("newest-format"))) {
-		for (unsigned format = 2; format <= FORMAT_MAX; format++)
-			node_apply(p->node, op_create(OP_FORMAT));
 	} else if (view_equal(what, VIEW("recent"))) {
 		p->recent = true;
 	} else if (view_equal(what, VIEW("guest"))) {

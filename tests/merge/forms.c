@@ -69,7 +69,7 @@ void forms_cut_some(struct world *w, unsigned i, struct op *op)
 	const struct age_key *public = current_key(w, w->nodes[i], &room);
 
 	for (struct op_message *m = op->messages; m < op->messages + op->n_messages; m++)
-		if (public || (home_format(w->nodes[i]) >= FORMAT_PARTS && below(w, 4) == 0))
+		if (public || below(w, 4) == 0)
 			m->parts = cut(w, view_of(m->blob->at, m->blob->len), public);
 }
 
@@ -157,7 +157,7 @@ void forms_fill_store(struct world *w, unsigned i, struct op *op)
 	const struct age_key *public;
 	struct age_key room;
 
-	if (w->keys && home_format(known) >= FORMAT_SEALED && below(w, 4) == 0) { /* forms for another state's key */
+	if (w->keys && below(w, 4) == 0) { /* forms for another state's key */
 		known = w->nodes[below(w, w->n_nodes)];
 		op->on = below(w, 2);
 	}
@@ -304,8 +304,6 @@ void forms_check_join(struct world *w, struct home *joined, struct home *x, stru
 
 		read_content(w, &all.at[i].m, &content);
 		buf_finish(&content);
-		if (home_format(joined) < message_format(&all.at[i].m))
-			BREAK(w, "a state of format %u has a stored form of a later one", home_format(joined));
 		check_form(w, &all, &all.at[i], &sides[0], &state.key);
 		check_form(w, &all, &all.at[i], &sides[1], &state.key);
 	}

@@ -7,7 +7,7 @@ One mailbox, n nodes, messages between them lost and out of order, partitions of
 clearness over speed.  Each step goes to the real code too (oracle.c), and what comes back must be the model's state to the last stamp.
 The names of joins come from the hashes of commits, which only the real code has: the model takes those from it.
 So it does with the ids of new stored forms.  In every fifth history the account is sealed, unsealed and converted, and nothing is
-expunged: sealing needs a format with deleted mail, which the model lacks.  In another fifth, nodes have runs, and are rolled back.
+expunged: the model lacks the forms of deleted mail.  In another fifth, nodes have runs, and are rolled back.
 """
 import random
 import subprocess
@@ -16,7 +16,7 @@ import sys
 LANES, BLOCK, JOIN_TAG_FIRST, TAG_BITS = 16, 32, 17, 20
 FLAGS = ["S", "F", "R", "D", "T", "work", "$Junk"]
 SLOTS, SCRATCH = 64, 7                           # of the oracle; a node that no history uses
-KEYS, FORMAT_SEALED, FORMAT_RUNS = 3, 5, 6
+KEYS, FORMATS = 3, 6
 FLOOR_STEP = 100_000                             # between two runs: more than a history assigns
 WHOLE, IN_PARTS = 0, KEYS + 1                    # what `store` offers, besides a key
 
@@ -185,7 +185,7 @@ class World:
         self.nodes, self.seals = dict.fromkeys(range(self.n), State()), seed % 5 == 4
         rolls = seed % 5 == 3
         self.group, self.kept = [0] * self.n, []                                # states under way: (slot, state, to)
-        self.compare(0, self.nodes[0], oracle.ask("new", self.n, FORMAT_SEALED if self.seals else FORMAT_RUNS if rolls else 1))
+        self.compare(0, self.nodes[0], oracle.ask("new", self.n, 1 + seed // 20 % FORMATS))  # of the first state
         self.floors, self.images = [0] * self.n, {}
         for node in range(self.n * rolls):
             self.restart(node)

@@ -12,6 +12,7 @@
 #include "private.h"
 #include "tables.h"
 #include "world_state.h"
+#include "objstore/format.h"
 
 #include "lib/base/banned.h"
 
@@ -349,17 +350,15 @@ static void do_sharing(struct world *w, unsigned i)
 
 static void do_store(struct world *w, unsigned i)
 {
-	struct op *op = op_on(w, i, home_format(w->nodes[i]) < (w->keys ? FORMAT_SEALED : FORMAT_PARTS) ? OP_FORMAT : OP_STORE);
+	struct op *op = op_on(w, i, OP_STORE);
 
-	if (op->kind == OP_STORE)
-		forms_fill_store(w, i, op);
+	forms_fill_store(w, i, op);
 	run(w, i, op);
 }
 
 static void do_key(struct world *w, unsigned i)
 {
-	if (home_format(w->nodes[i]) >= FORMAT_SEALED)
-		run(w, i, made_on(w, i, forms_key_op(w)));
+	run(w, i, made_on(w, i, forms_key_op(w)));
 }
 
 /* Some records have one maker, and are checked at the end; others are made everywhere. */
@@ -576,7 +575,7 @@ static void step(struct world *w)
 			w->group[k] = below(w, 2);
 	if (table_below(w, 8) == 0)
 		do_table(w, table_below(w, w->n_nodes));
-	if (w->format > 1 && table_below(w, 20) == 0)
+	if (table_below(w, 20) == 0)
 		do_deleted(w, table_below(w, w->n_nodes));
 	if (rng_below(&w->sharing_rng.rng, 12) == 0)
 		do_sharing(w, (unsigned)rng_below(&w->sharing_rng.rng, w->n_nodes));
@@ -738,13 +737,11 @@ const char *world_run(uint64_t seed, const struct world_options *o)
 	static struct world w;
 
 	w = (struct world){ .n_nodes = 2 + (unsigned)(seed % 4), .verbose = o->verbose };
-	w.format = seed / 4 % 4 ? 2 : 1;
+	w.format = 1 + (unsigned)(seed / 16 % FORMAT_MAX);
 	w.keeps = seed / 4 % 4 > 1;
 	if (seed % 13 == 12) {
-		w.format = FANOUT_FORMAT;
 		w.n_fillers = FILLERS;
-	} else if (w.format > 1 && seed % 3 == 0) {
-		w.format = FORMAT_PARTS - 1;
+	} else if (seed % 3 == 0) {
 		w.has_forms = true;
 	}
 	rng_seed(&w.form_rng, seed ^ UINT64_C(0xa5a5a5a5));
@@ -752,10 +749,8 @@ const char *world_run(uint64_t seed, const struct world_options *o)
 	rng_seed(&w.table_rng, ~seed);
 	rng_seed(&w.sharing_rng, seed ^ UINT64_C(0x5a5a5a5a));
 	memory_init(&w.memory);
-	if (w.has_forms && seed % 9 == 3) {
-		w.format = FORMAT_SEALED - 1;
+	if (w.has_forms && seed % 9 == 3)
 		forms_enable_sealing(&w);
-	}
 	first_states(&w);
 	create_fillers(&w);
 	for (unsigned i = 0; i < (o->steps ? o->steps : 250) && !w.broken; i++)

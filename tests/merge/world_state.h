@@ -62,13 +62,14 @@ struct world {
 	struct box boxes[BOXES_MAX];
 	unsigned n_boxes;
 	struct instances made, removed; /* by ops */
-	unsigned format, n_fillers;
+	unsigned format; /* of the first states */
+	unsigned n_fillers;
 	bool keeps;                      /* deleted mail is recoverable, except drafts */
 	struct instances buried, drafts; /* expunged: with content, and by name only */
 	/* Separate generators, so that more table or sharing ops do not change the mail histories. */
 	struct rng_seeded table_rng, sharing_rng, form_rng;
-	bool has_forms;         /* nodes enter format 4 one by one, and then store messages in parts (forms.h) */
-	struct seal_keys *keys; /* all keys of an account that also enters format 5, and is sealed at times; or NULL */
+	bool has_forms;         /* nodes store messages in parts (forms.h) */
+	struct seal_keys *keys; /* all keys of an account that is also sealed at times; or NULL */
 	unsigned n_records;
 	bool record_removed[RECORDS_MAX];
 	struct {

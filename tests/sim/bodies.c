@@ -172,7 +172,7 @@ void bodies_each(struct sim_node *n, unsigned user, void (*each)(void *ctx, cons
 bool bodies_is_anywhere(const struct sim *sim, const struct oid *id)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && !sim->nodes[i].away && objstore_has(sim->nodes[i].store, id))
+		if (sim->nodes[i].up && objstore_has(sim->nodes[i].store, id))
 			return true;
 	return false;
 }
@@ -515,7 +515,7 @@ static bool is_nowhere(struct sim *sim, const struct orphan *o)
 	if (!oid_equal(&o->missing, &o->blob))
 		m.parts = o->missing;
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && !sim->nodes[i].away && objstore_has(sim->nodes[i].store, &o->missing))
+		if (sim->nodes[i].up && objstore_has(sim->nodes[i].store, &o->missing))
 			return bodies_missing(&sim->nodes[i], &m).nowhere;
 	return true;
 }
@@ -586,7 +586,7 @@ static bool has_caught_up(struct sim *sim, unsigned user, const struct home *h)
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		const struct home *theirs = sim_home(sim, i, user);
 
-		if (theirs && !sim->nodes[i].away && sim_is_server(&sim->nodes[i]) &&
+		if (theirs && sim_is_server(&sim->nodes[i]) &&
 		    !lanes_cover(home_seen(h), home_seen(theirs)))
 			return false;
 	}
@@ -606,7 +606,7 @@ void bodies_give_up_lost(struct sim *sim)
 			struct sim_node *n = &sim->nodes[i];
 			struct home *h = sim_home(sim, i, user);
 
-			if (h && !n->away && sim_is_server(n) &&
+			if (h && sim_is_server(n) &&
 			    peers_is_partial(n->store, view_str(sim_users[user])) && has_caught_up(sim, user, h))
 				give_up_on(n, user, h);
 		}

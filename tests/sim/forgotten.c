@@ -65,8 +65,6 @@ static enum fail check_chain(const struct sim_node *n, const struct sim_node *se
 {
 	buf_init(chain, VOUCHER_CHAIN_LEN_MAX);
 	voucher_put_chain(n->known, &n->id, chain);
-	if (n->speaks < FORMAT_MAX || server->speaks < FORMAT_MAX)
-		return fail_with(why, FAIL_REFUSED, "older releases have no vouchers");
 	return voucher_check_chain(server->known, &server->key, &n->key, buf_view(chain), out, why);
 }
 

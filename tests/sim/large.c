@@ -96,8 +96,7 @@ static unsigned spare_lanes(const struct sim_node *n)
 
 static bool may_invite(const struct sim_node *n)
 {
-	return is_full(n) && n->up && (!n->restored || sim_records_runs(n->directory)) &&
-	       !n->membership.standing.held && sim_may_invite(n->sim, n->index);
+	return is_full(n) && n->up && !n->membership.standing.held && sim_may_invite(n->sim, n->index);
 }
 
 /* Returns the sampled node with the most spare lanes, as administrators are advised to choose (docs/cluster.md); the

@@ -10,13 +10,11 @@
 
 #include "lib/base/banned.h"
 
-#define CLIENTS    5u    /* that do something meanwhile */
 #define PART_MS    10000 /* to tell another that this node leaves: cluster/links.c */
 #define LOOK_MS    20    /* between looks whether another has all */
 #define LOOKS_MAX  500u
 #define LINGERS_MS 100   /* it goes on so long after that */
 #define DAY_MS     86400000
-#define GREETS_MS  20000 /* until a node that was set back has all that the others know */
 
 bool sim_is_gone(const struct sim *sim, unsigned node)
 {
@@ -337,25 +335,6 @@ static void note_removed(struct sim *sim, struct sim_node *n)
 		}
 }
 
-bool sim_records_runs(const struct directory *d)
-{
-	return directory_format(d) >= FORMAT_RUNS && directory_count(d, DIRECTORY_NODES) > 0;
-}
-
-/* Without runs, what is changed in the directory on a node that was set back, before it has heard of the others, may undo what they
- * know: so it is done elsewhere, where that can be. */
-static bool is_known_elsewhere(struct sim *sim, const struct sim_node *n)
-{
-	for (unsigned i = 0; i < sim->n_nodes; i++) {
-		const struct sim_node *other = &sim->nodes[i];
-		const struct roll *r = holds_all(other) && other->up && !other->restored ? sim_roll(sim, other->known) : NULL;
-
-		if (r && (node_set_has(&r->members, n->index) || node_set_has(&r->left, n->index)))
-			return true;
-	}
-	return false;
-}
-
 bool sim_remove(struct sim *sim, unsigned by, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[by], *other = &sim->nodes[node];
@@ -363,8 +342,7 @@ bool sim_remove(struct sim *sim, unsigned by, unsigned node)
 	struct failure why;
 
 	if (!n->up || n->grants || by == node || !is_member(n, n) || !is_member(other, n) ||
-	    (!other->gone && whole_nodes(sim) < 2u + sim_is_server(other)) ||
-	    (n->restored && !sim_records_runs(n->directory) && is_known_elsewhere(sim, other)))
+	    (!other->gone && whole_nodes(sim) < 2u + sim_is_server(other)))
 		return false;
 	for (unsigned user = 0; user < sim->o.users && n->up; user++)
 		if (placed_serves(n, user))
@@ -475,33 +453,10 @@ void sim_end_strangers(struct sim *sim)
 
 /* Images. ---------------------------------------------------------------------------------------------------------- */
 
-/* What could not be synced may still be read from such a disk: changes that the node said no to, and gave their UIDs again. */
-static bool last_write_failed(struct sim_node *n)
-{
-	struct objstore_stats stats;
-
-	objstore_stats(n->store, &stats);
-	return stats.read_only;
-}
-
-/* It was set back, and is to take a lane yet, though all may have come to rest: of what is on its disk now two could begin, and would
- * take the same. */
-static bool is_still_image(const struct sim_node *n)
-{
-	return n->moved || (n->restored && directory_lane(n->directory, &n->id) == n->image_lane);
-}
-
-/* From an image of before there were others, the node cannot know that there are. */
-static bool may_image_without_runs(struct sim_node *n)
-{
-	return !last_write_failed(n) && !is_still_image(n) && directory_count(n->directory, DIRECTORY_NODES) > 1;
-}
-
 void sim_make_image(struct sim_node *n)
 {
 	disk_image_destroy(&n->image);
 	n->image = disk_sim_image(n->disk);
-	n->image_alone = n->env.alone;
 	directory_unref(&n->image_known);
 	n->image_known = directory_ref(n->known);
 	shown_image(n->sim, n);
@@ -512,13 +467,8 @@ void sim_image(struct sim *sim, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[node];
 
-	if (n->up && !disk_sim_is_dead(n->disk) && (sim_records_runs(n->directory) || may_image_without_runs(n)))
+	if (n->up && !disk_sim_is_dead(n->disk))
 		sim_make_image(n);
-}
-
-static bool has_image_with_runs(const struct sim_node *n)
-{
-	return n->image && sim_records_runs(n->image_known);
 }
 
 /* Clients here are thousands of times busier than the floor of UIDs allows for, and clocks jump by hours.  So a rollback is a
@@ -535,24 +485,20 @@ void sim_start_from_image(struct sim_node *n)
 	n->restored = true;
 	directory_unref(&n->known);
 	n->known = directory_ref(n->image_known);
-	if (!has_image_with_runs(n))
-		disk_image_destroy(&n->image); /* two nodes that begin with it would take the same lane */
 	end_orphans(n->sim, n);
 	shown_forget_unheard(n->sim);
 	node_start(n);
-	n->image_lane = n->env.lane;
 }
 
 static bool roll_back(struct sim_node *n, bool is_noticed)
 {
-	if (!n->image || n->gone || n->removed_at || (n->restored && !has_image_with_runs(n)))
+	if (!n->image || n->gone || n->removed_at)
 		return false;
 	copies_look_before_rollback(n);
 	sim_crash(n->sim, n->index);
 	shown_disk_lost(n->sim, n, LOST_SINCE_IMAGE);
 	n->moved = is_noticed;
-	if (has_image_with_runs(n))
-		take_a_day(n);
+	take_a_day(n);
 	sim_start_from_image(n);
 	return true;
 }
@@ -562,16 +508,19 @@ bool sim_restore(struct sim *sim, unsigned node)
 	return roll_back(&sim->nodes[node], true);
 }
 
+bool sim_restore_unseen(struct sim *sim, unsigned node)
+{
+	return roll_back(&sim->nodes[node], false);
+}
+
 bool sim_move(struct sim *sim, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[node];
 
-	if (n->gone || n->removed_at || n->moved || (n->restored && !sim_records_runs(n->known)))
+	if (n->gone || n->removed_at || n->moved)
 		return false;
 	sim_stop(sim, node);
 	sim_say(sim, "the folder of %s is moved", n->name);
-	if (!has_image_with_runs(n))
-		disk_image_destroy(&n->image); /* from there it would take the same lane as now */
 	n->moved = true;
 	node_start(n);
 	return true;
@@ -589,14 +538,6 @@ bool sim_change_hold(struct sim *sim, unsigned node)
 	sim_say(sim, "%s is configured as %s", n->name, n->hold.is_thin ? "thin" : "complete");
 	node_start(n);
 	return true;
-}
-
-static bool is_thought_linked(const struct sim *sim, const struct sim_node *n)
-{
-	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && peers_link(sim->nodes[i].peers, &n->id))
-			return true;
-	return false;
 }
 
 /* The others dial it, and it them. */
@@ -625,12 +566,6 @@ void sim_come_back(struct sim *sim, unsigned node)
 	dial_now(sim, &sim->nodes[node]);
 }
 
-/* It has heard of another, and has taken in what that one told. */
-static bool has_caught_up(const struct sim_node *n)
-{
-	return !n->membership.standing.held && node_is_idle(n);
-}
-
 bool sim_is_shared_on(struct sim_node *n, unsigned user)
 {
 	struct directory_user record;
@@ -648,70 +583,4 @@ bool sim_is_shared_on(struct sim_node *n, unsigned user)
 	shared = home_is_shared(h);
 	home_unref(&h);
 	return shared;
-}
-
-/* The others have all been told that homes are shared.  Until then only the founder gives UIDs (docs/merge.md), and while that is
- * away, mail waits for it. */
-static bool others_give_uids(struct sim *sim)
-{
-	bool give = true;
-
-	for (unsigned i = 0; i < sim->n_nodes; i++)
-		for (unsigned user = 0; user < sim->o.users; user++)
-			give &= !sim->nodes[i].up || !placed_keeps(&sim->nodes[i], user) || sim_is_shared_on(&sim->nodes[i], user);
-	return give;
-}
-
-/* One of `nodes` that it will believe of what it gave. */
-static bool finds_one_to_believe(const struct sim_node *n, const struct node_set *nodes)
-{
-	const struct roll *r = sim_roll(n->sim, n->image_known);
-
-	for (unsigned i = 0; i < n->sim->n_nodes; i++)
-		if (node_set_has(nodes, i) && holds_all(&n->sim->nodes[i]) && node_set_has(&r->members, i))
-			return true;
-	return false;
-}
-
-/* The others know each other without it, and do not wait for it; and it knows one to believe. */
-static bool may_wake_up_old(struct sim *sim, const struct sim_node *n)
-{
-	struct node_set known = known_nodes(sim), others = shown_nodes(sim);
-
-	node_set_drop(&others, n->index);
-	return node_set_equal(&known, &others) && finds_one_to_believe(n, &known) && others_give_uids(sim);
-}
-
-bool sim_restore_unseen(struct sim *sim, unsigned node)
-{
-	struct sim_node *n = &sim->nodes[node];
-	int64_t end;
-
-	if (has_image_with_runs(n))
-		return roll_back(n, false);
-	if (!n->image || n->image_alone || n->gone || n->removed_at || n->restored || whole_nodes(sim) < 2u + sim_is_server(n))
-		return false;
-	sim_heal(sim);
-	if (n->gone || whole_nodes(sim) < 2u + sim_is_server(n))
-		return false;
-	sim_crash(sim, node);
-	if (!may_wake_up_old(sim, n)) {
-		sim_start(sim, node);
-		return false;
-	}
-	shown_disk_lost(sim, n, LOST_UNSEEN);
-	n->away = true;
-	sim_settle(sim);
-	while (is_thought_linked(sim, n))
-		sim_run(sim, 1000);
-	n->away = false;
-	sim_start_from_image(n);
-	dial_now(sim, n);
-	sim->o.calm = true;
-	for (unsigned i = 0; i < CLIENTS; i++)
-		sim_something(sim);
-	for (end = sim->now + GREETS_MS; n->up && !has_caught_up(n) && sim->now < end;)
-		sim_run(sim, 20);
-	sim->o.calm = false;
-	return true;
 }

@@ -3,7 +3,6 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "mailbox/store_format.h"
 #include "replicate/mover.h"
 #include "bodies.h"
 #include "placed.h"
@@ -60,7 +59,6 @@ void node_init(struct sim *sim, unsigned index)
 	n->disk = disk_sim_create(&n->rng.rng);
 	n->exists = true;
 	thin_choose_policy(n, sim->o.thin && !sim->o.servers_only && index > 0 && (index == 1 || sim_below(sim, 2)));
-	n->speaks = sim->o.old ? 1 : sim->o.format_3 ? 3 : FORMAT_MAX;
 }
 
 EVP_PKEY *node_signer(const struct sim_node *n)
@@ -69,7 +67,7 @@ EVP_PKEY *node_signer(const struct sim_node *n)
 
 	while (!node_id_equal(&original->id, &n->id))
 		original++;
-	return n->speaks == FORMAT_MAX ? original->private_key : NULL;
+	return original->private_key;
 }
 
 void node_finish(struct sim_node *n)
@@ -141,20 +139,17 @@ void node_found(struct sim_node *n)
 	struct sim *sim = n->sim;
 	struct directory_op ops[2 + SIM_USERS_MAX] = { { .kind = DIRECTORY_DOMAIN_ADD, .name = VIEW("example.org") } };
 	struct view address = VIEW("north.example.org:2525");
+	const char digit = (char)('0' + sim->o.old_accounts);
+	const struct directory_line old_format = { "format", view_of(&digit, digit > '1') }; /* format 1 has no such line */
 	unsigned n_ops = 1, found = 1 + sim_below(sim, sim->o.users + 1);
 
 	for (unsigned i = 0; i <= sim->o.users; i++) {
 		if (n_ops == found)
 			ops[n_ops++] = (struct directory_op){ .kind = DIRECTORY_NODE_FOUND, .name = view_str(n->name), .id = n->id,
-							      .key = n->key, .targets = &address, .n_targets = 1, .speaks = n->speaks };
+							      .key = n->key, .targets = &address, .n_targets = 1 };
 		if (i < sim->o.users)
-			ops[n_ops++] = (struct directory_op){ .kind = DIRECTORY_USER_ADD, .name = view_str(sim_users[i]) };
-	}
-	if (sim->o.format_3) { /* without a cluster, this program would write format 4 */
-		struct directory_op founding = ops[found];
-
-		memmove(&ops[1], &ops[0], found * sizeof(ops[0]));
-		ops[0] = founding;
+			ops[n_ops++] = (struct directory_op){ .kind = DIRECTORY_USER_ADD, .name = view_str(sim_users[i]),
+							      .lines = &old_format, .n_lines = sim->o.old_accounts > 0 };
 	}
 	init_store(n);
 	node_start(n);
@@ -164,8 +159,6 @@ void node_found(struct sim_node *n)
 		if (node_change(n, &ops[i], &why) != FAIL_NONE)
 			sim_broken(sim, "the cluster cannot be founded: %s", why.text);
 	}
-	if (sim->o.format_3)
-		runq_run(&n->worker_q); /* or the worker keeps the format of the empty directory */
 }
 
 static struct oid copy_object(struct sim_node *from, struct change *to, const struct oid *id)
@@ -203,7 +196,6 @@ static void hand_directory(struct sim_node *from, struct sim_node *to)
 		sim_broken(to->sim, "a new disk is dead");
 	change_move_ref(c, DIRECTORY_REF, &none, directory_commit(from->directory));
 	copy_object(from, c, directory_commit(from->directory));
-	store_format_require_for_records(c);
 	if (objstore_commit(to->store, c, &why) != FAIL_NONE)
 		sim_broken(to->sim, "a newcomer cannot begin: %s", why.text);
 	change_destroy(&c);
@@ -237,13 +229,10 @@ static bool add_member(struct sim *sim, struct sim_node *from, struct sim_node *
 	struct directory_op op;
 	enum fail f;
 
-	if (guest->speaks < directory_format(from->directory))
-		guest->speaks = FORMAT_MAX;
 	snprintf(text, sizeof(text), "%s.example.org:2525", guest->name);
 	address = view_str(text);
 	op = (struct directory_op){ .kind = DIRECTORY_NODE_ADD, .name = view_str(guest->name), .id = guest->id, .other = from->id,
 				    .key = guest->key, .targets = &address, .n_targets = !guest->grants || !sim->o.large,
-				    .speaks = from->speaks == 1 ? 1 : guest->speaks,
 				    .joining = true, .grants = grants, .signer = node_signer(from) };
 	for (unsigned i = 0; i < sim->o.users && guest->grants; i++)
 		if (sim_holds(sim, guest->index, i))
@@ -256,7 +245,7 @@ static bool add_member(struct sim *sim, struct sim_node *from, struct sim_node *
 
 static bool may_invite(struct sim *sim, const struct sim_node *n)
 {
-	return n->up && sim_is_server(n) && (!n->restored || sim_records_runs(n->directory)) && !n->removed_at && sim_may_invite(sim, n->index);
+	return n->up && sim_is_server(n) && !n->removed_at && sim_may_invite(sim, n->index);
 }
 
 /* Once a step is done: the next (replicate/membership.h), as cluster/joining.c takes them. */
@@ -365,29 +354,6 @@ static void posted(void *ctx)
 	node_wakes(n, n->sim->now);
 }
 
-/* (G1) and (G3) of objstore/format.h, whatever the crash before this start has lost. */
-static void check_format_file(struct sim_node *n)
-{
-	unsigned in_file = objstore_format(n->store), held = 1;
-	struct source source;
-
-	if (in_file > n->speaks && in_file > n->sim->format) /* it may have begun elsewhere while this node was admitted */
-		sim_broken(n->sim, "%s supports format %u, but its store requires %u", n->name, n->speaks, in_file);
-	if (directory_members(n->directory) > 0)
-		held = directory_format(n->directory);
-	source_blocking(&source, n->store);
-	for (unsigned i = 0; i < n->sim->o.users; i++) {
-		struct home *h = NULL;
-		struct failure why;
-
-		if (home_load_user(&source, view_str(sim_users[i]), &h, &why) == FAIL_NONE && h && home_format(h) > held)
-			held = home_format(h);
-		home_unref(&h);
-	}
-	if (held >= FORMAT_FIRST_GUARDED && in_file < held)
-		sim_broken(n->sim, "%s holds format %u, but its store requires only %u", n->name, held, in_file);
-}
-
 void node_start(struct sim_node *n)
 {
 	struct failure why;
@@ -411,11 +377,6 @@ void node_start(struct sim_node *n)
 	n->source.keys = n->sim->keys;
 	n->up = true;
 	n->dying = n->ticking = n->may_commit = false;
-	check_format_file(n);
-	if (n->speaks < FORMAT_MAX && !n->sim->o.stays_old && sim_below_more(n->sim, 2)) {
-		sim_say(n->sim, "%s is updated", n->name);
-		n->speaks = FORMAT_MAX;
-	}
 	n->grown_at = 0;
 	n->links_tick_at = n->sim->now + sim_below(n->sim, LINKS_TICK_MS);
 	memset(n->dials, 0, sizeof(n->dials));

@@ -230,8 +230,6 @@ void node_note_directory(struct sim_node *n, struct directory *next)
 	n->directory = next;
 	directory_unref(&n->known);
 	n->known = directory_ref(next);
-	if (directory_format(next) > n->sim->format)
-		n->sim->format = directory_format(next);
 	exchange_directory(&n->exchange, next);
 }
 
@@ -308,7 +306,7 @@ void node_peers_start(struct sim_node *n)
 				      .wants_tick = wants_tick,
 				      .copies = 2,
 				      .shares_clients = n->sim->o.seed % 2 == 1,
-				      .keeps_deleted = n->speaks > 1 && !n->sim->o.keeps_nothing,
+				      .keeps_deleted = !n->sim->o.keeps_nothing,
 				      .keep_deleted_s = 30 * 86400,
 				      .writer_patience_ms = 2000 };
 	if (n->sim->o.thin)
@@ -344,9 +342,7 @@ void node_peers_start(struct sim_node *n)
 							 .held_max = n->sim->o.large ? FETCH_HELD_LARGE : FETCH_HELD_HERE,
 							 .hold = &n->hold,
 							 .activity = n->exchange.activity,
-							 .as_is = n->sim->o.large,
-							 .version = n->speaks == 1,
-							 .format_max = n->speaks });
+							 .as_is = n->sim->o.large });
 	n->exchange.peers = n->peers;
 	n->membership_host = (struct membership_host){ newest_directory, stands, lane_lost, take_lane, change };
 	n->membership = (struct membership){ .host = &n->membership_host,
@@ -355,7 +351,6 @@ void node_peers_start(struct sim_node *n)
 					     .clock = &n->clock.clock,
 					     .me = n->id,
 					     .patience_ms = n->env.writer_patience_ms,
-					     .speaks = n->speaks,
 					     .signer = node_signer(n),
 					     .copy = n->moved };
 	if (n->sim->o.placed)

@@ -377,7 +377,7 @@ static void play(void **state)
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		struct sim_options o = { seed, s->nodes, s->users, .verbose = getenv("VERBOSE"), .calm = true,
-					 .old = s->old, .stays_old = s->old, .thin = s->thin, .sealed = s->sealed,
+					 .old_accounts = s->old_accounts, .thin = s->thin, .sealed = s->sealed,
 					 .placed = s->placed };
 		struct sim *sim = sim_create(&o);
 

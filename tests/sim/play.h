@@ -16,7 +16,7 @@ struct scenario {
 	const char *name;
 	void (*run)(struct sim *sim);
 	unsigned nodes, users; /* in the beginning */
-	bool old;              /* nodes know format 1 alone, in which there are sixteen lanes */
+	unsigned old_accounts; /* as in sim_options */
 	bool thin;             /* south is thin */
 	bool sealed;           /* with `thin`: as in sim_options */
 	bool placed;

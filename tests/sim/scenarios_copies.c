@@ -59,7 +59,7 @@ static void large_mail_is_on_both_disks_while_the_peer_catches_up(struct sim *si
 }
 
 #define SCENARIO(f)      { #f, f, 2, 1 }
-#define IN_OLD_FORMAT(f) { #f "_in_format_1", f, 2, 1, true }
+#define IN_OLD_FORMAT(f) { #f "_in_format_1", f, 2, 1, .old_accounts = 1 }
 
 const struct scenario copy_scenarios[] = {
 	SCENARIO(large_mail_is_on_both_disks_whichever_node_is_the_writer),

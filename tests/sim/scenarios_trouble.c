@@ -266,56 +266,6 @@ static void a_node_that_is_set_back_hears_what_one_did_that_it_had_let_in_since(
 	play_expect_on(sim, NORTH, A, "INBOX", "1 before, 2 since then \\Seen");
 }
 
-/* The fifth is given one lane by the first, and has lost that: it goes on once it is heir to those of the others. */
-static void a_copy_without_a_lane_goes_on_when_it_is_the_last_node(struct sim *sim)
-{
-	unsigned last = 0;
-
-	while (last < 4)
-		last = invite_for(sim, 0);
-	sim_image(sim, last);
-	play_append(sim, last, A, "INBOX", "since then");
-	sim_settle(sim);
-	if (!sim_restore(sim, last))
-		sim_broken(sim, "it is not set back");
-	sim_run(sim, 20000);
-	if (play_try(sim, last, A, play_op(OP_CREATE, "Folder", "")) == FAIL_NONE)
-		sim_broken(sim, "it makes changes with a lane that it has lost");
-	for (unsigned i = 0; i + 1 < last; i++)
-		if (!sim_lose(sim, i))
-			sim_broken(sim, "a node is not lost");
-	sim_heal(sim);
-	sim_settle(sim);
-	if (!sim_leave(sim, last - 1))
-		sim_broken(sim, "the other does not leave");
-	sim_settle(sim);
-	play_append(sim, last, A, "INBOX", "alone");
-	play_expect_on(sim, last, A, "INBOX",
-		       home_format(sim_home(sim, last, A)) < FORMAT_RUNS ? "1 since then, 32 alone" : "1 since then, ^ alone");
-}
-
-/* Who tells it holds some users alone, and is not believed as long as there is a lane to be taken away. */
-static void a_copy_without_a_lane_hears_what_it_did_from_any_node(struct sim *sim)
-{
-	const struct node_set all = node_set_first(SIM_NODES_MAX);
-	unsigned laptop = invite_for(sim, 1u << A), last = laptop;
-	struct node_set two;
-
-	while (last < laptop + 4)
-		last = invite_for(sim, 0);
-	two = NODES(laptop, last);
-	sim_image(sim, last);
-	play_append(sim, last, A, "INBOX", "since then");
-	sim_settle(sim);
-	sim_cut(sim, two, node_set_without(&all, &two));
-	if (!sim_restore(sim, last))
-		sim_broken(sim, "it is not set back");
-	sim_run(sim, 20000);
-	if (play_try(sim, last, A, play_op(OP_CREATE, "Folder", "")) == FAIL_NONE)
-		sim_broken(sim, "it makes changes with a lane that it has lost");
-	play_expect_on(sim, last, A, "INBOX", "1 since then");
-}
-
 static void a_copy_takes_another_lane_when_its_disk_works_again(struct sim *sim)
 {
 	unsigned guest = invite_for(sim, 0);
@@ -334,26 +284,6 @@ static void a_copy_takes_another_lane_when_its_disk_works_again(struct sim *sim)
 	play_create(sim, guest, A, "Folder");
 	sim_settle(sim);
 	play_expect(sim, A, "INBOX", "1 since then");
-}
-
-/* It and the others dial each other at once, so that a link goes just when it finds out. */
-static void a_node_without_a_lane_says_no_at_once(struct sim *sim)
-{
-	unsigned last = 0;
-
-	while (last < 4)
-		last = invite_for(sim, 0);
-	for (unsigned i = 1; i + 1 < last; i++)
-		if (!sim_leave(sim, i))
-			sim_broken(sim, "a node does not leave");
-	sim_settle(sim);
-	sim_image(sim, last);
-	play_append(sim, last, A, "INBOX", "since then");
-	sim_settle(sim);
-	if (!sim_restore_unseen(sim, last))
-		sim_broken(sim, "it is not set back");
-	if (play_try(sim, last, A, play_op(OP_CREATE, "Folder", "")) != FAIL_LATER)
-		sim_broken(sim, "it makes changes with a lane that it has lost");
 }
 
 /* It hears of the last of them only when it has taken another one by itself. */
@@ -503,12 +433,7 @@ const struct scenario trouble_scenarios[] = {
 	  mail_waits_for_a_founder_who_alone_knows_which_uids_are_free, 1, 1 },
 	{ "a_node_that_is_set_back_hears_what_one_did_that_it_had_let_in_since",
 	  a_node_that_is_set_back_hears_what_one_did_that_it_had_let_in_since, 1, 1 },
-	{ "a_copy_without_a_lane_goes_on_when_it_is_the_last_node",
-	  a_copy_without_a_lane_goes_on_when_it_is_the_last_node, 1, 1, true },
-	{ "a_copy_without_a_lane_hears_what_it_did_from_any_node",
-	  a_copy_without_a_lane_hears_what_it_did_from_any_node, 1, 1, true },
 	{ "a_copy_takes_another_lane_when_its_disk_works_again",
-	  a_copy_takes_another_lane_when_its_disk_works_again, 1, 1, true },
-	{ "a_node_without_a_lane_says_no_at_once", a_node_without_a_lane_says_no_at_once, 1, 1, true },
+	  a_copy_takes_another_lane_when_its_disk_works_again, 1, 1 },
 	{ 0 },
 };

@@ -227,9 +227,7 @@ bool sealed_work(struct sim_node *n, unsigned user)
 
 static bool may_set_key(struct sim_node *n, unsigned user)
 {
-	const struct home *h = sim_home(n->sim, n->index, user);
-
-	return h && !n->grants && home_format(h) >= FORMAT_SEALED;
+	return sim_home(n->sim, n->index, user) && !n->grants;
 }
 
 void sealed_something(struct sim_node *n, unsigned user)
@@ -321,7 +319,7 @@ bool sealed_has_substitutes(struct sim *sim)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
 		for (unsigned user = 0; user < sim->o.users; user++)
-			if (!sim->nodes[i].away && substitute(&sim->nodes[i], user, false) > 0)
+			if (substitute(&sim->nodes[i], user, false) > 0)
 				return true;
 	return false;
 }
@@ -330,7 +328,7 @@ bool sealed_has_substitutes(struct sim *sim)
 
 static bool takes_part(const struct sim_node *n, unsigned user)
 {
-	return n->up && !n->away && sim_holds(n->sim, n->index, user);
+	return n->up && sim_holds(n->sim, n->index, user);
 }
 
 /* With bodies that were lost with a disk, neither conversion nor erasure ends. */

@@ -9,7 +9,7 @@
  * sim --reused FIRST LAST: an address is given to new users (reuse.c).
  * sim --clones FIRST LAST: two copies of one node run at once (clones.c).
  * sim --rollbacks FIRST LAST: nodes are often rolled back, and used before they reach a peer.
- * sim --snapshots FIRST LAST: a node is rolled back with its clock or its memory, or to before format 6 (snapshots.c).
+ * sim --snapshots FIRST LAST: a node is rolled back with its clock or its memory (snapshots.c).
  * sim --sending FIRST LAST: mail goes out (sending.c). */
 #include <getopt.h>
 #include <stdio.h>
@@ -175,6 +175,12 @@ static void add_counts(const struct sim *sim, uint64_t *counts)
 		counts[i] += ((const uint64_t *)&sim->counts)[i];
 }
 
+/* Returns 1 to 5, whatever the small remainders of the seed decide. */
+static unsigned old_format(uint64_t seed)
+{
+	return 1 + (unsigned)(seed / 120 % 5);
+}
+
 static void run_seed(uint64_t seed, bool verbose, uint64_t *counts)
 {
 	bool upheavals = seed % 3 == 0; /* the others are as they were before there were any */
@@ -182,8 +188,7 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *counts)
 				 .nodes = 2 + (unsigned)(seed % 5) / 2,
 				 .nodes_max = upheavals ? NODES_MORE : NODES_FEW,
 				 .users = 1 + (unsigned)(upheavals ? seed % 2 : seed % 7 / 5),
-				 .old = seed % 4 == 3,
-				 .format_3 = seed % 4 == 1,
+				 .old_accounts = seed % 4 == 1 ? old_format(seed) : 0,
 				 .verbose = verbose };
 	struct sim *sim = sim_create(&o);
 
@@ -203,7 +208,7 @@ static void run_thin(uint64_t seed, bool verbose, bool sealed, uint64_t *counts)
 				 .nodes = 2 + (unsigned)(seed % 5 + sealed) / 2,
 				 .nodes_max = upheavals ? NODES_MORE : NODES_FEW,
 				 .users = 1 + (unsigned)(seed % 7 / 4),
-				 .format_3 = seed % 8 == 1,
+				 .old_accounts = seed % 8 == 1 ? old_format(seed) : 0,
 				 .thin = true,
 				 .servers_only = sealed && seed % 11 < 3,
 				 .sealed = sealed,
@@ -350,8 +355,8 @@ static void run_clones(uint64_t seed, bool verbose, uint64_t *counts)
 
 static void run_snapshots(uint64_t seed, bool verbose, uint64_t *counts)
 {
-	const bool is_old = seed % 3 == 2;
-	struct sim_options o = { .seed = seed, .nodes = 2 + (unsigned)(seed % 2), .users = 1, .format_3 = is_old, .stays_old = is_old,
+	struct sim_options o = { .seed = seed, .nodes = 2 + (unsigned)(seed % 2), .users = 1,
+				 .old_accounts = seed % 3 == 2 ? old_format(seed) : 0,
 				 .keeps_nothing = seed % 7 == 2 || seed % 7 == 3, .verbose = verbose };
 	struct sim *sim = sim_create(&o);
 

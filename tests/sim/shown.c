@@ -667,7 +667,7 @@ static bool others_have(const struct asked *a, const struct letter *l)
 
 	node_set_drop(&others, a->node);
 	for (unsigned i = 0; i < a->sim->n_nodes; i++) /* a thin node is no copy */
-		if (a->sim->nodes[i].up && a->sim->nodes[i].hold.is_thin && !a->sim->o.format_3 && !a->sim->nodes[i].was_complete)
+		if (a->sim->nodes[i].up && a->sim->nodes[i].hold.is_thin && !a->sim->nodes[i].was_complete)
 			node_set_drop(&others, i);
 	return !node_set_is_empty(&others);
 }
@@ -801,21 +801,10 @@ static void check_letter(struct sim *sim, struct sim_node *n, unsigned user, con
 	l->here = true;
 }
 
-/* Nodes that are not away. */
-static struct node_set here(const struct sim *sim)
-{
-	struct node_set nodes = shown_nodes(sim);
-
-	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].away)
-			node_set_drop(&nodes, i);
-	return nodes;
-}
-
 void shown_check_end(struct sim *sim, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[node];
-	struct node_set disks = here(sim);
+	struct node_set disks = shown_nodes(sim);
 
 	for (struct letter *l = sim->letters; l; l = l->hh.next)
 		l->here = false;

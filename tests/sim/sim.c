@@ -198,18 +198,13 @@ void sim_run(struct sim *sim, int64_t ms)
 
 /* Rest. ------------------------------------------------------------------------------------------------------------ */
 
-static bool is_here(const struct sim_node *n)
-{
-	return n->up && !n->away;
-}
-
 bool sim_is_linked(struct sim *sim, struct sim_node *n)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		const struct sim_node *other = &sim->nodes[i];
 		bool may = !sim->o.large || !n->grants || !other->grants;
 
-		if (other != n && may && is_here(other) && !peers_link(n->peers, &other->id))
+		if (other != n && may && other->up && !peers_link(n->peers, &other->id))
 			return false;
 	}
 	return true;
@@ -319,7 +314,7 @@ static bool anybody_lacks(struct sim *sim)
 	bool lacks = false;
 
 	for (unsigned i = 0; i < sim->n_nodes && !lacks; i++)
-		lacks = is_here(&sim->nodes[i]) && waits_in_vain(sim, &sim->nodes[i]);
+		lacks = sim->nodes[i].up && waits_in_vain(sim, &sim->nodes[i]);
 	return lacks;
 }
 
@@ -327,7 +322,7 @@ static bool anybody_lacks(struct sim *sim)
 static struct home *first_home(struct sim *sim, unsigned user)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (is_here(&sim->nodes[i]) && !sim->nodes[i].grants && placed_keeps(&sim->nodes[i], user))
+		if (sim->nodes[i].up && !sim->nodes[i].grants && placed_keeps(&sim->nodes[i], user))
 			return sim_home(sim, i, user);
 	return NULL;
 }
@@ -367,7 +362,7 @@ static struct sim_node *first_whole(struct sim *sim)
 {
 	unsigned i = 0;
 
-	while (!is_here(&sim->nodes[i]) || sim->nodes[i].grants)
+	while (!sim->nodes[i].up || sim->nodes[i].grants)
 		i++;
 	assert(i < sim->n_nodes);
 	return &sim->nodes[i];
@@ -383,7 +378,7 @@ static const char *cluster_unrest(struct sim *sim, unsigned *who)
 		struct sim_node *n = &sim->nodes[*who];
 		const char *why;
 
-		if (!is_here(n))
+		if (!n->up)
 			continue;
 		first = first ? first : first_whole(sim);
 		why = unrest(sim, n, first);
@@ -405,7 +400,7 @@ static void open_all(struct sim *sim)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
 		for (unsigned user = 0; user < sim->o.users; user++)
-			if (is_here(&sim->nodes[i]) && placed_keeps(&sim->nodes[i], user))
+			if (sim->nodes[i].up && placed_keeps(&sim->nodes[i], user))
 				sim_open(sim, i, user);
 }
 
@@ -432,28 +427,6 @@ static void check_grants(struct sim *sim, unsigned node)
 	}
 }
 
-/* Where one has changed to a newer format, at the moment that an old node was let in elsewhere, the others refuse that one.
- */
-static void update_refused(struct sim *sim)
-{
-	unsigned format = 1;
-
-	if (!sim->o.old && !sim->o.format_3)
-		return;
-	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && !sim->nodes[i].gone && directory_format(sim->nodes[i].directory) > format)
-			format = directory_format(sim->nodes[i].directory);
-	for (unsigned i = 0; i < sim->n_nodes; i++) {
-		if (!sim->nodes[i].up || sim->nodes[i].speaks >= format)
-			continue;
-		sim_say(sim, "%s is updated", sim->nodes[i].name);
-		sim_stop(sim, i);
-		sim->nodes[i].speaks = FORMAT_MAX;
-		sim_start(sim, i);
-		open_all(sim);
-	}
-}
-
 void sim_settle(struct sim *sim)
 {
 	int64_t end = sim->now + SETTLE_MS, rest_since = 0, give_up_at = sim->now + GIVE_UP_MS;
@@ -464,7 +437,6 @@ void sim_settle(struct sim *sim)
 	open_all(sim);
 	while (!rest_since || sim->now - rest_since < QUIET_MS) {
 		sim_run(sim, SLICE_MS);
-		update_refused(sim);
 		if (sim->o.placed)
 			open_all(sim);
 		if ((sim->o.thin || sim->o.placed) && sim->now >= give_up_at) {
@@ -474,7 +446,7 @@ void sim_settle(struct sim *sim)
 		if (sim->o.placed && sim->now >= inquire_at) {
 			inquire_at = INT64_MAX;
 			for (unsigned i = 0; i < sim->n_nodes; i++)
-				if (is_here(&sim->nodes[i]) && sim->nodes[i].up)
+				if (sim->nodes[i].up && sim->nodes[i].up)
 					bodies_ask_all_members(&sim->nodes[i]);
 		}
 		why = cluster_unrest(sim, &who);
@@ -490,7 +462,7 @@ void sim_settle(struct sim *sim)
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		struct failure text;
 
-		if (!is_here(&sim->nodes[i]))
+		if (!sim->nodes[i].up)
 			continue;
 		sim->nodes[i].restored = false;
 		check_grants(sim, i);
@@ -500,7 +472,7 @@ void sim_settle(struct sim *sim)
 			sim_broken(sim, "fsck of %s: %s", sim->nodes[i].name, text.text);
 	}
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (is_here(&sim->nodes[i]) && sim->nodes[i].hold.is_thin)
+		if (sim->nodes[i].up && sim->nodes[i].hold.is_thin)
 			thin_check_end(&sim->nodes[i]);
 	if (sim->o.placed)
 		placed_check_end(sim);

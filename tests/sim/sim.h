@@ -7,7 +7,7 @@
  *
  * Nodes come and go: one is let in, for all users or for some; leaves; is removed, while it is there or after its disk is lost; or is
  * set back to an image of its disk, as files in another place, which it notices, or as a whole disk, which it does not (members.c).
- * From format 6 on, that is any node, from any moment, any number of times, with or without peers.  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
+ * That is any node, from any moment, any number of times, with or without peers.  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
  * so that the others are the histories that they were before.  Larger clusters have histories of their own (large.c).
  *
  * Every state that a node makes durable, and so may show, is held against docs/merge.md at once (shown.c):
@@ -41,8 +41,8 @@
  * What is on no disk any more, as the only ones that had it were lost, is promised to nobody; all else is.  A node that leaves has
  * seen to it that another has all.  A node that holds some users alone has nothing of the others.
  * P1 needs a floor of UIDs, and so a clock that is not behind.  Where clocks jump, a rolled-back node's is therefore set a day ahead; with
- * `has_true_clocks`, none is touched.  An image of an older format is started once, and, as a whole disk, only while its peers are at rest and
- * can be reached.  snapshots.c has the rollbacks without that care: it allows a UID to be assigned twice, as for clones, and checks all else.
+ * `has_true_clocks`, none is touched.
+ * snapshots.c has the rollbacks without that care: it allows a UID to be assigned twice, as for clones, and checks all else.
  * sim_settle checks the rest: P6, nothing pending, all idle, and fsck.  What is broken is said with the seed and the last steps, and
  * the process ends. */
 #ifndef TESTS_SIM_H
@@ -64,9 +64,7 @@ struct sim_options {
 	unsigned nodes_max;    /* that ever are; 0: 16 */
 	bool verbose;          /* say every step on stdout */
 	bool calm;             /* nothing takes long, and nothing is late, but for what was asked for */
-	bool old;              /* nodes do not know format 2 yet; each may be updated when it starts again */
-	bool format_3;         /* nodes do not support format 4 yet; each may be upgraded when it starts again */
-	bool stays_old;        /* no node is upgraded */
+	unsigned old_accounts; /* 1 to 5: the first users are of that format, so their accounts begin without the later marks */
 	bool keeps_nothing;    /* keep_deleted is 0 on all nodes */
 	bool has_true_clocks;  /* no clock ever jumps, not even after a rollback */
 	bool thin;             /* messages are stored in parts, and some nodes are thin */
@@ -146,7 +144,7 @@ bool sim_is_gone(const struct sim *sim, unsigned node);
 void sim_image(struct sim *sim, unsigned node);
 /* … and sets it back to that: as files in another place, which the node notices by itself, */
 bool sim_restore(struct sim *sim, unsigned node);
-/* or as a whole disk, which looks the same.  Before format 6, the others are first brought to rest, and it reaches them. */
+/* or as a whole disk, which looks the same. */
 bool sim_restore_unseen(struct sim *sim, unsigned node);
 /* Restarts the node with another policy, which makes it thin, or ends that. */
 bool sim_change_hold(struct sim *sim, unsigned node);

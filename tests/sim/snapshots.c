@@ -1,5 +1,5 @@
-/* tests/sim/snapshots.c - rollbacks that neither a run nor the floor covers: a snapshot with memory, a clock that is
- * rolled back too, and an image from before format 6.  The node is used before it reaches a peer.
+/* tests/sim/snapshots.c - rollbacks that neither a run nor the floor covers: a snapshot with memory, and a clock that
+ * is rolled back too.  The node is used before it reaches a peer.
  *
  * Such a node can assign a UID twice, as a clone can, so the clients are those of clones.c.  It may lose no mail. */
 #include "bodies.h"
@@ -11,7 +11,6 @@
 
 #define STEPS_MAX       15u
 #define STEPS_APART_MAX 8u
-#define CONVERGES_MS    130000 /* until the directory says so (mailbox/converged.h) */
 #define LONG_AGO_MS     (INT64_C(40) * 86400000)
 
 struct snapshot {
@@ -35,16 +34,6 @@ static void resume(struct sim *sim, struct sim_node *n, const struct snapshot *f
 	sim_start_from_image(n);
 	if (has_memory)
 		n->store->run.current = from->run;
-}
-
-static void upgrade_all(struct sim *sim)
-{
-	for (unsigned i = 0; i < sim->n_nodes; i++) {
-		sim_stop(sim, i);
-		sim->nodes[i].speaks = FORMAT_MAX;
-		sim_start(sim, i);
-	}
-	sim_settle(sim);
 }
 
 static void forget_deleted(struct sim *sim, struct sim_node *n)
@@ -115,10 +104,6 @@ void snapshots_live(struct sim *sim, bool has_memory, bool is_long_ago)
 	snapshot = take(n);
 	clones_clients(sim, sim_below(sim, STEPS_MAX));
 	sim_heal(sim);
-	if (sim->o.stays_old)
-		upgrade_all(sim);
-	if (sim->o.stays_old && (sim->o.keeps_nothing || is_long_ago))
-		sim_run(sim, CONVERGES_MS);
 	if (is_long_ago)
 		grow_old(sim, n);
 	sim_run(sim, sim_below(sim, 3000));

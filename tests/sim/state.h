@@ -32,7 +32,6 @@ struct sim_node {
 	unsigned index;
 	bool exists, up;
 	bool gone;                /* for ever */
-	bool away;                /* nobody waits for it */
 	bool offline;             /* up or not, it has no network */
 	bool parted;              /* it has left, and talks to nobody */
 	unsigned grants;          /* users that it holds (bits); 0: all */
@@ -40,14 +39,11 @@ struct sim_node {
 	struct directory *known;  /* as it is on its disk, also while it is down, and when it is gone */
 	struct disk_image *image; /* NULL: none */
 	struct directory *image_known; /* as above, then */
-	bool image_alone;         /* there was no other */
-	uint32_t image_lane;       /* with which it began when it was set back */
 	struct lanes forgotten;   /* with which it worked, and of which nobody heard any more */
 	bool restored;            /* set back, and not at rest since */
 	bool moved;               /* its folder is noted as a copy: cluster/place.h */
 	unsigned unshown;         /* users (bits) whose last durable state could not be read, as the power failed just then */
 	bool is_cloned;           /* another node has its id (clones.c) */
-	unsigned speaks;          /* the newest format that its program supports */
 	struct hold_policy hold;
 	bool was_thin, was_complete; /* at any time */
 	bool dying;               /* what it still says is heard by nobody */
@@ -255,7 +251,6 @@ struct sim {
 	int64_t now;
 	struct sim_node *nodes;   /* room for o.nodes_max */
 	unsigned n_nodes;
-	unsigned format;          /* the highest that any node's directory has had */
 	bool blocked[SIM_NODES_MAX][SIM_NODES_MAX]; /* from, to */
 	struct conn *conns;       /* the newest first; and those that are awake, likewise */
 	struct conn **awake;
@@ -390,8 +385,6 @@ void shown_finish(struct sim *sim);
 /* The node leaves: all that it acknowledged is elsewhere. */
 void shown_leaves(struct sim *sim, struct sim_node *n);
 void shown_image(struct sim *sim, struct sim_node *n);
-/* True if a node with this directory is safe from a rollback that it does not notice (members.c). */
-bool sim_records_runs(const struct directory *d);
 /* Makes an image of a running node, and starts a stopped one from it, with its clock as it is (members.c). */
 void sim_make_image(struct sim_node *n);
 void sim_start_from_image(struct sim_node *n);

@@ -53,7 +53,7 @@ static bool user(struct keeper_env *env, struct view name, struct home_beginning
 {
 	(void)env;
 	(void)name;
-	*out = (struct home_beginning){ .origin = { 1, 0 }, .created = 1732287159 };
+	*out = (struct home_beginning){ .origin = { 1, 0 }, .created = 4102444800 }; /* in 2100: no floor, so UIDs begin at 1 */
 	return true;
 }
 
@@ -94,10 +94,10 @@ static int setup(void **state)
 /* Until nothing is left to be done. */
 static void settle(struct keep_test *t)
 {
-	while (runq_run(&t->loop) || objstore_step(t->store))
-		;
-	if (t->keeper)
-		assert_true(keeper_is_idle(t->keeper));
+	do
+		while (runq_run(&t->loop) || objstore_step(t->store))
+			;
+	while (t->keeper && !keeper_is_idle(t->keeper) && runq_wait(&t->loop)); /* for a job */
 }
 
 static int teardown(void **state)
@@ -277,7 +277,6 @@ static void the_numbers_of_a_failed_write_are_not_given_again(void **state)
 	struct answer *first, *refused, *after;
 	uint64_t clock;
 
-	t->env.format = FORMAT_RUNS;
 	open_keeper(t);
 	first = deliver(t);
 	create(t, "Home");
@@ -549,7 +548,6 @@ static void a_large_message_is_cut_by_a_job_and_keeps_its_place(void **state)
 	unsigned on_trail = 0;
 	struct buf text;
 
-	t->env.format = FORMAT_PARTS;
 	t->env.alone = false;
 	t->env.count_pieces = count_pieces;
 	t->keeper = keeper_create(&t->env, VIEW("ada@example.org"));
@@ -580,7 +578,6 @@ static void mail_is_sealed_to_the_key_that_is_current_at_its_turn(void **state)
 	struct mailbox *inbox;
 	struct message m;
 
-	t->env.format = FORMAT_SEALED;
 	t->keeper = keeper_create(&t->env, VIEW("ada@example.org"));
 	settle(t);
 	(void)ask(t, op_set_key(1));
@@ -624,7 +621,6 @@ static void a_reply_joins_a_parent_that_is_not_durable_yet(void **state)
 	struct source source;
 	struct buf ordering;
 
-	t->env.format = FORMAT_PARTS;
 	t->env.threading = &host;
 	t->keeper = keeper_create(&t->env, VIEW("ada@example.org"));
 	settle(t);

@@ -4,6 +4,7 @@
 
 #include "lib/base/limits.h"
 #include "mailbox/change_source.h"
+#include "objstore/format.h"
 #include "replicate/keeper.h"
 
 #include "store_help.h"
@@ -24,6 +25,7 @@ struct lie_test {
 	struct keeper_env env;
 	struct keeper *keeper;
 	struct home *common; /* both sides' state at the beginning */
+	unsigned format;     /* of the user's record */
 	unsigned sent[WIRE_TYPES], fetches;
 	unsigned fills[2];    /* fetched states that will not be ours, and that are */
 	struct oid fetched;   /* the state that was asked for last */
@@ -44,8 +46,7 @@ static void news(struct keeper_env *env, struct keeper *k)
 
 static bool user(struct keeper_env *env, struct view name, struct home_beginning *out)
 {
-	(void)env;
-	*out = (struct home_beginning){ .origin = { 1, 0 }, .created = 1732287159, .shared = true };
+	*out = (struct home_beginning){ .origin = { 1, 0 }, .created = 1732287159, .shared = true, .format = test_of(env)->format };
 	return view_equal(name, VIEW("anna@example.org"));
 }
 
@@ -130,13 +131,14 @@ static void settle(struct lie_test *t)
 		;
 }
 
-static int setup(void **state)
+static int setup_of(void **state, unsigned format)
 {
 	struct lie_test *t = mem_zalloc(sizeof(*t));
 	void *files;
 
 	store_setup(&files);
 	t->files = files;
+	t->format = format;
 	runq_init(&t->loop, NULL, NULL);
 	t->jobs = jobs_create(0);
 	source_blocking(&t->source, t->files->store);
@@ -167,6 +169,16 @@ static int setup(void **state)
 	t->common = home_ref(keeper_home(t->keeper));
 	*state = t;
 	return 0;
+}
+
+static int setup(void **state)
+{
+	return setup_of(state, FORMAT_MAX);
+}
+
+static int setup_unmarked(void **state)
+{
+	return setup_of(state, FORMAT_MAX - 1);
 }
 
 static int teardown(void **state)
@@ -242,6 +254,34 @@ static void an_honest_change_is_taken_in_and_acknowledged(void **state)
 	assert_true(has_moved(t));
 	assert_int_equal(t->sent[WIRE_ACK], 1);
 	assert_int_equal(t->fetches, 0);
+}
+
+/* Release 1.1 would have made another commit. */
+static void a_step_from_an_unmarked_state_is_fetched(void **state)
+{
+	struct lie_test *t = *state;
+
+	tell(t, steps(t, THEIR));
+	assert_false(has_moved(t));
+	assert_int_equal(t->fetches, 1);
+}
+
+static void our_change_of_an_unmarked_state_is_not_sent_as_a_step(void **state)
+{
+	struct lie_test *t = *state;
+
+	keeper_submit(t->keeper, op_create(OP_FORMAT), NULL);
+	settle(t);
+	assert_false(has_moved(t));
+	keeper_submit(t->keeper, op_create_record(VIEW(".notes"), VIEW("one"), VIEW("+text x\n")), NULL);
+	settle(t);
+	assert_true(home_is_marked(keeper_home(t->keeper)));
+	assert_int_equal(t->sent[WIRE_HEAD], 1);
+	assert_int_equal(t->sent[WIRE_STEPS], 0);
+	tell(t, replica_message_create(WIRE_ACK, home_commit(keeper_home(t->keeper))));
+	keeper_submit(t->keeper, op_create_record(VIEW(".notes"), VIEW("two"), VIEW("+text x\n")), NULL);
+	settle(t);
+	assert_int_equal(t->sent[WIRE_STEPS], 1);
 }
 
 /* STEPS that add `n` records to one table. */
@@ -812,7 +852,9 @@ static void a_node_that_begins_waits_for_what_could_not_be_had(void **state)
 	assert_false(has_moved(t));
 	keeper_link_up(t->keeper, SLOT);
 	tell(t, m);
-	assert_int_equal(home_clock(keeper_home(t->keeper)), home_clock(t->common) + 2);
+	assert_true(view_equal(home_setting(keeper_home(t->keeper), VIEW("colour")), VIEW("red")));
+	assert_int_equal(modseq_tag(home_modseq(keeper_home(t->keeper))), OUR + 1); /* after the peer's change: no merge */
+	assert_int_equal(lanes_get(home_seen(keeper_home(t->keeper)), THEIR), home_clock(t->common) + 1);
 }
 
 /* The limited peer has a change of a server, and lacks a body.  Returns whether its state was taken. */
@@ -841,7 +883,6 @@ static void a_server_that_has_our_state_is_not_awaited_for_ever(void **state)
 	struct lie_test *t = *state;
 
 	t->env.clock = slow_clock();
-	t->env.format = FORMAT_RUNS;
 	t->env.links |= UINT64_C(1) << OTHER;
 	t->slow = true;
 	keeper_link_up(t->keeper, OTHER);
@@ -857,6 +898,8 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 #define CLAIM(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 		CLAIM(an_honest_change_is_taken_in_and_acknowledged),
+		cmocka_unit_test_setup_teardown(a_step_from_an_unmarked_state_is_fetched, setup_unmarked, teardown),
+		cmocka_unit_test_setup_teardown(our_change_of_an_unmarked_state_is_not_sent_as_a_step, setup_unmarked, teardown),
 		CLAIM(several_steps_on_a_table_need_no_object_of_the_peer),
 		CLAIM(a_merge_of_tables_needs_no_object_of_the_peer),
 		CLAIM(steps_that_lead_elsewhere_are_not_believed),

@@ -1,4 +1,5 @@
 /* Mailboxes: what home_apply makes of ops, what walking and comparing two states tell, what is read back from the store. */
+#include "../merge/old_states.h"
 #include "box_help.h"
 
 #include "mailbox/delete_empty.h"
@@ -438,17 +439,22 @@ static void a_message_knows_when_it_came_into_its_mailbox(void **state)
 {
 	struct uid_range all = { 1, 9 };
 	struct box_test *t = *state;
+	struct change *c = change_create();
+	struct oid was;
 	struct op *op;
 
-	assert_int_equal(named(t, OP_CREATE, VIEW("Before"), VIEW_NONE), FAIL_NONE);
-	assert_int_equal(append(t, VIEW("Before"), 0, NULL, "one"), FAIL_NONE);
-	for (unsigned format = 2; format <= FORMAT_MAX; format++) {
-		assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
-		assert_int_equal(home_format(t->home), format);
-	}
+	assert_true(deliver_once(t, 2, 0));
+	assert_int_equal(named(t, OP_RENAME, VIEW("INBOX"), VIEW("Before")), FAIL_NONE);
+	was = *home_commit(t->home);
+	old_state_make(&t->home, 2, c);
+	change_move_ref(c, t->ref, &was, home_commit(t->home));
+	assert_int_equal(objstore_commit(t->store->store, c, NULL), FAIL_NONE);
+	change_destroy(&c);
 	assert_int_equal(saved(t, VIEW("Before")), 0); /* not noted before format 3 */
 	assert_true(deliver_once(t, 1, 0));
-	assert_int_equal(saved(t, VIEW("INBOX")), 1000); /* its date */
+	assert_true(home_is_marked(t->home));
+	assert_int_equal(saved(t, VIEW("Before")), 0);
+	assert_int_equal(saved(t, VIEW("INBOX")), 1000); /* its date, though it came with the marks */
 	assert_int_equal(named(t, OP_CREATE, VIEW("Sent"), VIEW_NONE), FAIL_NONE);
 	assert_int_equal(append(t, VIEW("Sent"), 0, NULL, "two"), FAIL_NONE);
 	assert_int_equal(saved(t, VIEW("Sent")), 1732287159);

@@ -1,6 +1,7 @@
 /* The join of two states: what stays, what goes, what waits for a UID, and that neither order nor route matters. */
 #include "merge_help.h"
 
+#include "../merge/old_states.h"
 #include "mailbox/state.h"
 
 #include "lib/base/banned.h"
@@ -160,6 +161,36 @@ static void the_same_move_on_both_sides_arrives_once(void **state)
 	assert_box(t, 0, "Trash", "32:"); /* past node 0's UIDNEXT of 2 */
 }
 
+/* Node 0 and node 1 each get a message, and then lose the marks above `format`. */
+static void diverge_in(struct merge_test *t, unsigned format)
+{
+	for (unsigned node = 0; node < 2; node++) {
+		struct change *c = change_create();
+
+		deliver(t, node, "INBOX", node ? "two" : "one");
+		old_state_make(&t->nodes[node], format, c);
+		keep_change(t, c);
+		assert_false(home_is_marked(t->nodes[node]));
+	}
+}
+
+static void the_merge_of_unmarked_states_has_the_marks(void **state)
+{
+	struct merge_test *t = *state;
+	struct mailbox_cursor c;
+	struct message m;
+
+	diverge_in(t, 1);
+	hear(t, 0, 1);
+	assert_true(home_is_marked(t->nodes[0]));
+	assert_true(home_knows(t->nodes[0], home_modseq(t->nodes[1])));
+	assert_true(modseq_tag(home_modseq(t->nodes[0])) >= JOIN_TAG_FIRST_2);
+	mailbox_seek_uid(box(t, 0, "INBOX"), 1, &c);
+	assert_int_equal(mailbox_next(&c, &t->memory.source, &m, NULL, &t->why), FAIL_NONE);
+	m.saved = 0; /* as format 1 has stored it */
+	assert_int_equal(home_time_saved(t->nodes[0], &m), 0);
+}
+
 /* RFC 8514 3: the time belongs to the origin. */
 static void a_message_came_with_the_move_that_counts(void **state)
 {
@@ -168,8 +199,6 @@ static void a_message_came_with_the_move_that_counts(void **state)
 	struct message m;
 	int64_t last;
 
-	for (unsigned format = 2; format <= FORMAT_MAX; format++)
-		assert_int_equal(named(t, 0, OP_FORMAT, "", ""), FAIL_NONE);
 	deliver(t, 0, "INBOX", "one");
 	hear(t, 1, 0);
 	select_uid(t, 0, OP_MOVE, 1, "Trash");
@@ -559,6 +588,7 @@ int main(void)
 		CLAIM(a_uid_stays_where_it_surprises_nobody),
 		CLAIM(what_differs_takes_the_name_of_the_join),
 		CLAIM(the_same_move_on_both_sides_arrives_once),
+		CLAIM(the_merge_of_unmarked_states_has_the_marks),
 		CLAIM(a_message_came_with_the_move_that_counts),
 		CLAIM(a_guid_that_is_there_twice_is_never_lost),
 		CLAIM(a_uid_keeps_its_octets),

@@ -6,7 +6,6 @@
 #include "mailbox/users/user_names.h"
 #include "merge/merge.h"
 #include "store_help.h"
-#include "lanes_help.h"
 #include "unit.h"
 
 #include "lib/base/banned.h"
@@ -414,7 +413,7 @@ static void add_member(struct directory_test *t, unsigned node, uint32_t lane, u
 	struct directory_op op = { .kind = i == inviter ? DIRECTORY_NODE_FOUND : DIRECTORY_NODE_ADD,
 				   .name = view_str(names[i]), .targets = &address, .n_targets = 1, .lane = lane,
 				   .id = node_id_of_key(&key), .key = key, .time = 1795359399,
-				   .node = VIEW("mail.example.org"), .speaks = 1 };
+				   .node = VIEW("mail.example.org") };
 	struct change *c = change_create();
 	struct directory *next = NULL;
 
@@ -431,7 +430,7 @@ static void a_node_let_in_by_two_has_used_both_lanes(void **state)
 	struct node_key key = key_of(2);
 	struct node_id id = node_id_of_key(&key);
 	struct directory_node n;
-	uint32_t lanes[2];
+	uint32_t lanes[2], used[NODE_LANES_MAX];
 
 	add_member(t, 0, 0, 0, 0);
 	add_member(t, 0, 0, 1, 0);
@@ -443,8 +442,9 @@ static void a_node_let_in_by_two_has_used_both_lanes(void **state)
 	assert_int_not_equal(lanes[0], lanes[1]);
 	heal(t);
 	assert_true(directory_node(t->nodes[0], &id, &n));
-	assert_int_equal(used_bits(&n) | 1u << n.lane, 1u << lanes[0] | 1u << lanes[1]);
-	assert_int_not_equal(used_bits(&n), 0);
+	assert_true(n.lane == lanes[0] || n.lane == lanes[1]);
+	assert_int_equal(directory_used_lanes(&n, used), 1);
+	assert_int_equal(used[0], lanes[n.lane == lanes[0]]);
 }
 
 static void every_route_leads_to_the_same(void **state)

@@ -1,9 +1,10 @@
-/* The cluster's nodes in the directory, in format 1: who owns which lane, and that no lane is ever worked with by two. */
+/* The cluster's nodes in the directory: who owns which lane, and that no lane is ever worked with by two.  Most have whole
+ * lanes here, as the first release gave them; mailbox/test_lanes.c has the parts that are given now. */
 #include "store_help.h"
 #include "lanes_help.h"
 #include "unit.h"
 
-#include "mailbox/directory.h"
+#include "mailbox/directory_state.h"
 
 #include "lib/base/banned.h"
 
@@ -71,7 +72,6 @@ static void found(struct nodes_test *t)
 
 	op.targets = &address;
 	op.n_targets = 1;
-	op.speaks = 1;
 	assert_int_equal(change(t, &op), FAIL_NONE);
 }
 
@@ -113,6 +113,48 @@ static uint64_t used(struct nodes_test *t, unsigned i)
 	struct directory_node n = node(t, i);
 
 	return used_bits(&n);
+}
+
+static void edit_lane(struct record **r, const char *key, unsigned lane, const struct stamp *added)
+{
+	char text[12];
+	struct record *next;
+
+	(void)snprintf(text, sizeof(text), "%u", lane);
+	next = added ? record_with(*r, key, view_str(text), *added) : record_without(*r, key, view_str(text));
+	record_unref(r);
+	*r = next;
+}
+
+/* Adds a node that gets the inviter's lanes from `first` to `last`, and works with `first`.  The records are changed in
+ * memory only. */
+static void add_with_lanes(struct nodes_test *t, unsigned inviter, unsigned i, const char *name, unsigned first, unsigned last)
+{
+	struct record *from = record_ref((struct record *)node(t, inviter).record), *to;
+	struct directory *copy;
+	struct stamp stamp;
+
+	assert_int_equal(add(t, inviter, i, name), FAIL_NONE);
+	to = record_ref((struct record *)node(t, i).record);
+	stamp = record_origin(to);
+	while (record_value(to, "lane").len > 0) {
+		struct record *less = record_without(to, "lane", record_value(to, "lane"));
+
+		record_unref(&to);
+		to = less;
+	}
+	for (unsigned lane = first; lane <= last; lane++) {
+		edit_lane(&from, "lane", lane, NULL);
+		edit_lane(&to, "lane", lane, &stamp);
+	}
+	edit_lane(&to, "works", node(t, i).lane, NULL);
+	edit_lane(&to, "works", first, &stamp);
+	copy = directory_copy(t->d);
+	copy->commit = t->d->commit;
+	directory_put(copy, DIRECTORY_NODES, from);
+	directory_put(copy, DIRECTORY_NODES, to);
+	directory_unref(&t->d);
+	t->d = copy;
 }
 
 /* (N1), and that no lane is owned by two. */
@@ -163,22 +205,7 @@ static void there_is_one_first_node(void **state)
 	assert_int_equal(change(t, &op), FAIL_EXISTS);
 }
 
-static void an_inviter_gives_half_of_what_it_has(void **state)
-{
-	struct nodes_test *t = *state;
-
-	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
-	assert_int_equal(own(t, 0), 0x01ff); /* 15 unused: 7 go */
-	assert_int_equal(own(t, 1), 0xfe00);
-	assert_int_equal(node(t, 1).lane, 9);
-	assert_int_equal(add(t, 1, 2, "east"), FAIL_NONE);
-	assert_int_equal(own(t, 1), 0x1e00); /* 6 unused: 3 go */
-	assert_int_equal(node(t, 2).lane, 13);
-	assert_lanes_apart(t);
-}
-
-static void a_node_of_few_users_gets_one_lane(void **state)
+static void a_node_of_few_users_holds_only_those(void **state)
 {
 	struct nodes_test *t = *state;
 	const struct view grants[] = { VIEW("a@example.org") };
@@ -196,7 +223,6 @@ static void a_node_of_few_users_gets_one_lane(void **state)
 	assert_int_equal(change(t, &user), FAIL_NONE);
 	assert_int_equal(change(t, &op), FAIL_NONE);
 	n = node(t, 1);
-	assert_int_equal(own_bits(t->d, &n), 0x8000);
 	assert_true(directory_holds(t->d, &n.id, VIEW("a@example.org")));
 	assert_false(directory_holds(t->d, &n.id, VIEW("b@example.org")));
 	n = node(t, 0);
@@ -209,14 +235,11 @@ static void a_node_of_few_users_gets_one_lane(void **state)
 static void who_has_no_lane_to_spare_invites_nobody(void **state)
 {
 	struct nodes_test *t = *state;
-	unsigned i = 1;
 
 	found(t);
-	while (add(t, 0, i, "south") == FAIL_NONE)
-		i++;
-	assert_int_equal(t->why.class, FAIL_REFUSED);
+	add_with_lanes(t, 0, 1, "south", 15, 15);
+	assert_int_equal(add(t, 1, 2, "east"), FAIL_REFUSED);
 	assert_non_null(strstr(t->why.text, "no spare UID range"));
-	assert_int_equal(i, 5);
 	assert_lanes_apart(t);
 }
 
@@ -248,7 +271,7 @@ static void lanes_of_a_node_that_leaves_go_to_its_heir(void **state)
 	struct nodes_test *t = *state;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 1, 0), FAIL_NONE);
 	assert_int_equal(own(t, 0), 0xfdff); /* all but the one it worked with */
 	assert_true(node(t, 1).left);
@@ -264,8 +287,8 @@ static void lanes_of_a_node_that_is_removed_go_to_the_oldest_whoever_says_so(voi
 	struct nodes_test *t = *state;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
-	assert_int_equal(add(t, 1, 2, "east"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
+	add_with_lanes(t, 1, 2, "east", 13, 15);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 1, 2), FAIL_NONE);
 	assert_int_equal(own(t, 2), 0xe000);
 	assert_int_equal(own(t, 0), 0x1dff);
@@ -279,7 +302,7 @@ static void a_node_that_left_stays_away(void **state)
 	struct nodes_test *t = *state;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 1, 0), FAIL_NONE);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 1, 0), FAIL_REFUSED);
 	assert_int_equal(add(t, 0, 1, "south"), FAIL_REFUSED);
@@ -300,15 +323,13 @@ static void a_restored_node_takes_its_next_lane(void **state)
 	uint32_t next;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
 	assert_int_equal(next, 10);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LANE, 1, -1), FAIL_NONE);
-	assert_int_equal(node(t, 1).lane, 10);
+	assert_int_equal(node(t, 1).lane, lane_half(lane_half(10, false), false)); /* a quarter of it */
 	assert_int_equal(used(t, 1), 1u << 9);
-	assert_int_equal(own(t, 1), 0xfc00);
-	assert_int_equal(directory_lane(t->d, &t->ids[1]), 10);
-	assert_lanes_apart(t);
+	assert_int_equal(directory_lane(t->d, &t->ids[1]), node(t, 1).lane);
 }
 
 static void a_restored_node_without_another_lane_takes_none(void **state)
@@ -317,7 +338,7 @@ static void a_restored_node_without_another_lane_takes_none(void **state)
 	unsigned n = 0;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	while (other_op(t, DIRECTORY_NODE_LANE, 1, -1) == FAIL_NONE)
 		n++;
 	assert_int_equal(t->why.class, FAIL_REFUSED);
@@ -329,45 +350,20 @@ static void a_restored_node_without_another_lane_takes_none(void **state)
 static void what_an_old_copy_would_take_is_given_to_nobody(void **state)
 {
 	struct nodes_test *t = *state;
-	unsigned guests = 0;
 	uint32_t next;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 0, -1), FAIL_NONE);
 	assert_int_equal(own(t, 1), 0xfffe);
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
 	assert_int_equal(next, 10);
-	while (add(t, 1, 2 + guests, "guest") == FAIL_NONE)
-		guests++;
-	assert_int_equal(guests, 4);
-	assert_int_equal(node(t, 2).lane, 2); /* with 2 to 8, half of them, which south got last */
+	for (unsigned i = 2; i < NODES; i++) {
+		assert_int_equal(add(t, 1, i, "guest"), FAIL_NONE);
+		assert_false(lanes_overlap(node(t, i).lane, 10));
+	}
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
 	assert_int_equal(next, 10);
-	assert_lanes_apart(t);
-}
-
-static void the_last_lane_to_spare_is_given_to_no_laptop(void **state)
-{
-	struct nodes_test *t = *state;
-	const struct view grants[] = { VIEW("a@example.org") };
-	struct directory_op domain = { .kind = DIRECTORY_DOMAIN_ADD, .name = VIEW("example.org") };
-	struct directory_op user = { .kind = DIRECTORY_USER_ADD, .name = VIEW("a") };
-	struct directory_op laptop = new_node(t, DIRECTORY_NODE_ADD, 5, "laptop");
-	unsigned i = 1;
-	uint32_t next;
-
-	found(t);
-	assert_int_equal(change(t, &domain), FAIL_NONE);
-	assert_int_equal(change(t, &user), FAIL_NONE);
-	while (add(t, 0, i, "south") == FAIL_NONE)
-		i++;
-	laptop.other = t->ids[0];
-	laptop.grants = grants;
-	laptop.n_grants = 1;
-	assert_int_equal(change(t, &laptop), FAIL_REFUSED);
-	assert_true(directory_lane_next(t->d, &t->ids[0], &next));
-	assert_int_equal(next, 1);
 }
 
 /* Commits a directory whose only table is `nodes`, with `r` in the place of the record of that name: as a join may. */
@@ -419,8 +415,8 @@ static void a_lane_in_two_hands_is_the_workers(void **state)
 	struct record *north;
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
-	assert_int_equal(add(t, 1, 2, "east"), FAIL_NONE); /* 13, 14, 15; works with 13; clock 3 */
+	add_with_lanes(t, 0, 1, "south", 9, 15);
+	add_with_lanes(t, 1, 2, "east", 13, 15); /* 13, 14, 15; works with 13; clock 3 */
 	north = record_ref((struct record *)node(t, 0).record);
 	add_lane(&north, "13", 99);
 	add_lane(&north, "14", 99);
@@ -441,7 +437,7 @@ static void nodes_are_found_by_name_id_and_lane(void **state)
 	char digits[5];
 
 	found(t);
-	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
+	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_int_equal(directory_node_named(t->d, VIEW("South"), &n, &t->why), FAIL_NONE);
 	assert_true(node_id_equal(&n.id, &t->ids[1]));
 	(void)snprintf(digits, sizeof(digits), "%.4s", node_hex(&t->ids[0]).s);
@@ -501,7 +497,7 @@ static void what_was_committed_is_read_back(void **state)
 	assert_int_equal(add(t, 0, 1, "south"), FAIL_NONE);
 	assert_int_equal(directory_load(t->store->store, &again, &t->why), FAIL_NONE);
 	assert_true(directory_node(again, &t->ids[1], &n));
-	assert_int_equal(own_bits(t->d, &n), 0xfe00);
+	assert_int_equal(n.lane, node(t, 1).lane);
 	assert_memory_equal(n.key.at, t->keys[1].at, NODE_KEY_LEN);
 	directory_unref(&again);
 }
@@ -534,8 +530,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(the_first_node_owns_all_lanes, setup, teardown),
 		cmocka_unit_test_setup_teardown(there_is_one_first_node, setup, teardown),
-		cmocka_unit_test_setup_teardown(an_inviter_gives_half_of_what_it_has, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_node_of_few_users_gets_one_lane, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_node_of_few_users_holds_only_those, setup, teardown),
 		cmocka_unit_test_setup_teardown(who_has_no_lane_to_spare_invites_nobody, setup, teardown),
 		cmocka_unit_test_setup_teardown(adding_twice_changes_nothing, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_id_that_is_not_the_keys_is_refused, setup, teardown),
@@ -547,7 +542,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_restored_node_takes_its_next_lane, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_restored_node_without_another_lane_takes_none, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_an_old_copy_would_take_is_given_to_nobody, setup, teardown),
-		cmocka_unit_test_setup_teardown(the_last_lane_to_spare_is_given_to_no_laptop, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lane_in_two_hands_is_the_workers, setup, teardown),
 		cmocka_unit_test_setup_teardown(nodes_are_found_by_name_id_and_lane, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_folder_that_is_anothers_is_noticed, setup, teardown),

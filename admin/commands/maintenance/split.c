@@ -207,16 +207,6 @@ static enum fail split_state(struct split *s, struct home *h, struct failure *wh
 
 /* Accounts. -------------------------------------------------------------------------------------------------------- */
 
-/* Each op enters one format.  A running node would do this by itself. */
-static enum fail enter_format(struct split *s, const struct home *h, struct failure *why)
-{
-	enum fail f = FAIL_NONE;
-
-	for (unsigned format = home_format(h); format < FORMAT_PARTS && f == FAIL_NONE; format++)
-		f = node_host_change_home(s->ctx->host, s->user, op_create(OP_FORMAT), NULL, why);
-	return f;
-}
-
 static enum fail split_round(struct split *s, const char *ref, struct failure *why)
 {
 	struct seal_state seal = { 0 };
@@ -228,8 +218,6 @@ static enum fail split_round(struct split *s, const char *ref, struct failure *w
 	if (!objstore_pin_ref(s->source.store, ref, PIN_EXPORT, &head))
 		return FAIL_NONE;
 	f = home_load(&s->source, &head, &h, why);
-	if (f == FAIL_NONE && !s->dry_run)
-		f = enter_format(s, h, why);
 	if (f == FAIL_NONE)
 		f = seal_read_state(h, &s->source, &seal, why);
 	if (f == FAIL_NONE && seal_key_id_is_none(&seal.key)) /* else sealing cuts them */

@@ -1,5 +1,4 @@
 # RFC 4314 4: a guest sees what is shared, and does what they may
-given newest-format
 given guest
 given team: 1 (\Deleted work), 2 ()
 given team/private: 1 ()

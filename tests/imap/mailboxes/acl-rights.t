@@ -1,5 +1,4 @@
 # RFC 4314 2.1, 4: each right by itself
-given newest-format
 given guest
 given team: 1 (\Deleted \Seen work), 2 ()
 given drop: 1 ()

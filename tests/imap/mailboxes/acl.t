@@ -1,5 +1,4 @@
 # RFC 4314 3: who may do what with a mailbox
-given newest-format
 given box: 1 ()
 C: a1 GETACL box
 S: * ACL "box" "fred" lrswipkxteacd

@@ -1,5 +1,4 @@
 # RFC 9208 7: a guest fills the owner's mailbox, but does not hear how much mail there is
-given newest-format
 given guest
 given quota 0 2
 given team: 1 (), 2 ()

@@ -1,6 +1,5 @@
 # RFC 8514: when a message came into its mailbox; INTERNALDATE stands in for that where it was not noted
 given INBOX: 1 date " 1-Jan-2020 00:00:00 +0000" ()
-given newest-format
 given INBOX: 2 date " 2-Jan-2020 00:00:00 +0000" ()
 given Trash: as \Trash
 wait 86400000

@@ -1,5 +1,4 @@
 # RFC 5465 3.1, 5.4, 5.9: what a guest is told depends on the rights "l" and "r"
-given newest-format
 given guest
 given hidden: 1 ()
 given listed: 1 ()

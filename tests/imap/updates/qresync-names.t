@@ -1,6 +1,5 @@
 # RFC 7162 3.2.5.1: only what vanished since is said to have vanished, as long as names are kept
 given shared
-given kept
 given INBOX: 1 (\Deleted), 2 (\Deleted), 3 (), 9 (), 12 ()
 given Old: 1 ()
 C: a0 ENABLE QRESYNC

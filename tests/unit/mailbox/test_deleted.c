@@ -42,7 +42,7 @@ static int setup_of(void **state, unsigned format)
 
 static int setup(void **state)
 {
-	return setup_of(state, 2);
+	return setup_of(state, FORMAT_MAX);
 }
 
 /* Cold cache: each object is available only on the second request. */
@@ -61,7 +61,7 @@ static int setup_format_1(void **state)
 
 static int setup_parts(void **state)
 {
-	int failed = setup_of(state, FORMAT_PARTS);
+	int failed = setup_of(state, FORMAT_MAX);
 
 	((struct deleted_test *)*state)->memory.cold = true;
 	return failed;
@@ -287,7 +287,7 @@ static void moves_and_drafts_leave_a_name(void **state)
 	assert_box(t, 0, "Archive", "1:+work=moved", "");
 }
 
-static void nothing_stays_in_a_home_of_format_1(void **state)
+static void an_account_of_format_1_keeps_deleted_mail_from_its_next_change(void **state)
 {
 	struct deleted_test *t = *state;
 
@@ -295,9 +295,8 @@ static void nothing_stays_in_a_home_of_format_1(void **state)
 	deliver(t, 0, "Sent", "two", 0);
 	expunge(t, 0, "INBOX", 1, 1);
 	delete_mailbox(t, 0, "Sent");
-	assert_box(t, 0, "INBOX", "", "");
-	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.since, 0);
-	assert_int_equal(count_deleted_mailboxes(t, 0), 0);
+	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.octets, strlen("one"));
+	assert_int_equal(count_deleted_mailboxes(t, 0), 1);
 }
 
 static void a_deleted_mailbox_is_made_again(void **state)
@@ -703,7 +702,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(what_was_expunged_comes_back_as_new_mail, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_was_expunged_comes_back_as_new_mail, setup_cold, teardown),
 		cmocka_unit_test_setup_teardown(moves_and_drafts_leave_a_name, setup, teardown),
-		cmocka_unit_test_setup_teardown(nothing_stays_in_a_home_of_format_1, setup_format_1, teardown),
+		cmocka_unit_test_setup_teardown(an_account_of_format_1_keeps_deleted_mail_from_its_next_change, setup_format_1,
+						teardown),
 		cmocka_unit_test_setup_teardown(a_deleted_mailbox_is_made_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_deleted_mailbox_stays_converted_unless_it_was_taken_back, setup_parts,
 						teardown),

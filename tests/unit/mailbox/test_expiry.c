@@ -28,12 +28,6 @@ static void begin(struct box_test *t, struct view mailbox, const char *since)
 	assert_int_equal(apply(t, op), FAIL_NONE);
 }
 
-static void to_newest_format(struct box_test *t)
-{
-	while (home_format(t->home) < FORMAT_MAX)
-		assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
-}
-
 static void a_rule_may_have_decomposed_accents(void **state)
 {
 	struct expiry_rule rule = { .name = VIEW("Bu\u0308ro"), .after_s = AFTER };
@@ -51,7 +45,6 @@ static void a_message_goes_so_long_after_it_came(void **state)
 	struct arena arena;
 
 	arena_init(&arena);
-	to_newest_format(t);
 	assert_int_equal(named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE), FAIL_NONE);
 	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "one"), FAIL_NONE); /* its old date does not matter */
 	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "two"), FAIL_NONE);
@@ -74,8 +67,7 @@ static void what_was_there_before_has_the_whole_time(void **state)
 
 	arena_init(&arena);
 	assert_int_equal(named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE), FAIL_NONE);
-	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "one"), FAIL_NONE); /* format 1 records no save date */
-	to_newest_format(t);
+	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "one"), FAIL_NONE);
 	found = look(t, VIEW("Trash"), SAVED + 1000000, &arena);
 	assert_int_equal(found.since, 0);
 	assert_int_equal(found.n, 0);

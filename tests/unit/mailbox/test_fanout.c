@@ -93,12 +93,6 @@ static void a_set_follows_its_model_and_leaves_its_copies_alone(void **state)
 
 /* Accounts. -------------------------------------------------------------------------------------------------------- */
 
-static void upgrade(struct merge_test *t, unsigned node, unsigned format)
-{
-	while (home_format(t->nodes[node]) < format)
-		assert_int_equal(apply(t, node, op_create(OP_FORMAT)), FAIL_NONE);
-}
-
 /* Creates and subscribes, or deletes and unsubscribes, the mailboxes with these numbers. */
 static void set_folders(struct merge_test *t, unsigned node, unsigned first, unsigned end, bool on)
 {
@@ -136,7 +130,6 @@ static void the_layout_does_not_depend_on_history(void **state)
 	static const unsigned sizes[] = { 100, 140, 500, 510, 700, 520, 300, 100 };
 	struct merge_test *t = *state;
 
-	upgrade(t, 0, FANOUT_FORMAT);
 	for (unsigned i = 0, n = 0; i < sizeof(sizes) / sizeof(sizes[0]); n = sizes[i++]) {
 		struct home *before = home_ref(t->nodes[0]);
 
@@ -146,24 +139,6 @@ static void the_layout_does_not_depend_on_history(void **state)
 		assert_canonical(t, t->nodes[0], before, sizes[i] > FANOUT_PLAIN_MAX);
 		home_unref(&before);
 	}
-}
-
-static void format_3_stays_plain_until_it_is_merged_with_format_4(void **state)
-{
-	struct merge_test *t = *state;
-
-	upgrade(t, 0, 3);
-	set_folders(t, 0, 0, 200, true);
-	assert_canonical(t, t->nodes[0], NULL, false);
-	hear(t, 1, 0);
-	upgrade(t, 1, FANOUT_FORMAT);
-	assert_canonical(t, t->nodes[1], t->nodes[0], true);
-	set_folders(t, 0, 0, 10, false);
-	set_folders(t, 1, 200, 230, true);
-	hear(t, 0, 1);
-	assert_int_equal(home_mailboxes(t->nodes[0], ONLY_MAIL), 6 + 220);
-	assert_int_equal(home_subscriptions(t->nodes[0]), 6 + 220);
-	assert_canonical(t, t->nodes[0], t->nodes[1], true);
 }
 
 static size_t bytes_of(const struct change *c)
@@ -198,7 +173,6 @@ static void a_change_among_many_mailboxes_writes_no_more_than_among_100(void **s
 	struct merge_test *t = *state;
 	size_t create, subscribe;
 
-	upgrade(t, 0, FANOUT_FORMAT);
 	set_folders(t, 0, 0, 100, true);
 	create = cost_of(t, OP_CREATE);
 	subscribe = cost_of(t, OP_SUBSCRIBE);
@@ -214,7 +188,6 @@ static void a_load_asks_for_many_missing_shards_at_once(void **state)
 	unsigned rounds = 0;
 	enum fail f;
 
-	upgrade(t, 0, FANOUT_FORMAT);
 	set_folders(t, 0, 0, 700, true);
 	for (size_t i = 0; i < t->memory.room; i++)
 		t->memory.table[i].warm = false;
@@ -242,13 +215,36 @@ static enum fail load_with_root(struct merge_test *t, struct view root, struct h
 	return f;
 }
 
+/* As formats 1 to 3 have it. */
+static void a_long_list_without_shards_is_read_and_divided_by_the_next_change(void **state)
+{
+	struct merge_test *t = *state;
+	struct home *read = NULL;
+	struct buf root;
+
+	set_folders(t, 0, 0, 200, true);
+	buf_init(&root, SIZE_MAX);
+	for (size_t i = 0; i < sorted_count(&t->nodes[0]->entries); i++) {
+		const struct home_entry *e = sorted_at(&t->nodes[0]->entries, i);
+
+		buf_put(&root, view_of(e->bytes, e->stored_len));
+	}
+	assert_int_equal(load_with_root(t, buf_view(&root), &read), FAIL_NONE);
+	assert_null(read->entry_shards.top);
+	home_unref(&t->nodes[0]);
+	t->nodes[0] = read;
+	set_folders(t, 0, 200, 340, true);
+	assert_int_equal(home_mailboxes(t->nodes[0], ONLY_MAIL), 6 + 340);
+	assert_canonical(t, t->nodes[0], NULL, true);
+	buf_finish(&root);
+}
+
 static void a_shard_in_the_wrong_place_is_damage(void **state)
 {
 	struct merge_test *t = *state;
 	struct home *read = NULL;
 	struct buf root;
 
-	upgrade(t, 0, FANOUT_FORMAT);
 	set_folders(t, 0, 0, 150, true);
 	buf_init(&root, SIZE_MAX);
 	assert_int_equal(t->memory.source.read(&t->memory.source, home_tree(t->nodes[0]), &(enum object_type){ 0 },
@@ -326,7 +322,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_set_follows_its_model_and_leaves_its_copies_alone),
 		cmocka_unit_test_setup_teardown(the_layout_does_not_depend_on_history, setup, teardown),
-		cmocka_unit_test_setup_teardown(format_3_stays_plain_until_it_is_merged_with_format_4, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_long_list_without_shards_is_read_and_divided_by_the_next_change, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_change_among_many_mailboxes_writes_no_more_than_among_100, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_load_asks_for_many_missing_shards_at_once, setup, teardown),

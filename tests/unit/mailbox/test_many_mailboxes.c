@@ -138,7 +138,7 @@ static void loading_the_next_state_reads_only_what_changed(void **state)
 		messages += mailbox_info(m)->messages;
 	}
 	assert_int_equal(messages, 1);
-	assert_int_equal(counted.reads, 5); /* commit, root tree, .home; the tree and .mailbox of d1 */
+	assert_int_equal(counted.reads, 10); /* commit, root tree, .home, five shards; the tree and .mailbox of d1 */
 	home_unref(&next);
 	home_unref(&was);
 }
@@ -150,7 +150,6 @@ static void put_record(struct box_test *t, const char *name, const char *edits)
 	op->target = VIEW(".notes");
 	op->name = view_str(name);
 	op->edits = view_str(edits);
-	op->format = 3;
 	assert_int_equal(apply(t, op), FAIL_NONE);
 }
 
@@ -160,7 +159,6 @@ static void updating_a_table_reads_only_what_changed(void **state)
 	struct counting_source counted = { .source = { .read = read_counted, .store = t->source.store } };
 	struct table_records records = { 0 };
 
-	assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
 	put_record(t, "a", "+key 1\n");
 	put_record(t, "b", "+key 1\n");
 	put_record(t, "c", "+key 1\n");

@@ -44,8 +44,6 @@ static struct directory *found_cluster(struct box_test *t)
 	change_directory(t, &d, (struct directory_op){ .kind = DIRECTORY_NODE_ADD, .name = VIEW("laptop") }, THIN);
 	change_directory(t, &d, (struct directory_op){ .kind = DIRECTORY_NODE_THIN, .thin = true }, THIN);
 	assert_int_equal(apply(t, op_create(OP_FIRST)), FAIL_NONE);
-	while (home_format(t->home) < FORMAT_PARTS)
-		assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
 	return d;
 }
 

@@ -312,7 +312,7 @@ static void assert_attached(struct parts_test *t, const struct home *h)
 
 static void a_merged_record_keeps_the_form_that_it_names(void **state)
 {
-	const struct home_beginning from = { { 1, 0 }, 1732287159, true, FORMAT_PARTS };
+	const struct home_beginning from = { { 1, 0 }, 1732287159, true, FORMAT_MAX };
 	struct parts_test *t = *state;
 
 	buf_puts(&t->message, BASE64);

@@ -43,8 +43,6 @@ static int setup_mail(void **state)
 	setup(&box_state);
 	c->t = box_state;
 	assert_int_equal(apply(c->t, op_create(OP_FIRST)), FAIL_NONE);
-	while (home_format(c->t->home) < FORMAT_MAX)
-		assert_int_equal(apply(c->t, op_create(OP_FORMAT)), FAIL_NONE);
 	assert_int_equal(named(c->t, OP_CREATE, PLANS, VIEW_NONE), FAIL_NONE);
 	assert_int_equal(append(c->t, INBOX, FLAG_DELETED, NULL, "one"), FAIL_NONE);
 	assert_int_equal(append(c->t, INBOX, 0, NULL, "two"), FAIL_NONE);

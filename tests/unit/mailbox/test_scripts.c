@@ -36,7 +36,7 @@ static size_t count(struct merge_test *t, unsigned node)
 static void a_script_keeps_each_octet(void **state)
 {
 	struct merge_test *t = *state;
-	uint8_t all[64u << 10]; /* the most that every format holds */
+	uint8_t all[64u << 10]; /* the most that is not compressed */
 
 	for (size_t i = 0; i < sizeof(all); i++)
 		all[i] = (uint8_t)(i % 251);

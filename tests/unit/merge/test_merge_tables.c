@@ -330,27 +330,10 @@ static void imported_mail_keeps_its_uids_on_all_nodes(void **state)
 	assert_int_equal(import(t, 1, "INBOX", 3, 700), FAIL_EXISTS);
 }
 
-static void mail_that_came_into_the_empty_mailbox_meanwhile_stays(void **state)
-{
-	struct merge_test *t = *state;
-	uint32_t was = uidvalidity(t, 0, "INBOX");
-
-	deliver(t, 0, "INBOX", "meanwhile");
-	assert_int_equal(import(t, 1, "INBOX", 1, 2), FAIL_NONE);
-	heal(t);
-	assert_box(t, 0, "INBOX", "1: 2w"); /* node 0 showed UID 1, so imported messages await new UIDs */
-	assert_int_equal(uidvalidity(t, 0, "INBOX"), was);
-	assert_int_equal(apply(t, 0, op_of(OP_SETTLE, "INBOX")), FAIL_NONE);
-	heal(t);
-	assert_int_equal(mailbox_info(box(t, 3, "INBOX"))->messages, 3);
-}
-
-static void from_format_6_on_it_joins_the_imported_mail(void **state)
+static void mail_that_came_into_the_empty_mailbox_meanwhile_joins_the_imported_mail(void **state)
 {
 	struct merge_test *t = *state;
 
-	while (home_format(t->nodes[0]) < FORMAT_RUNS)
-		assert_int_equal(apply(t, 0, op_create(OP_FORMAT)), FAIL_NONE);
 	heal(t);
 	deliver(t, 0, "INBOX", "meanwhile");
 	deliver(t, 2, "INBOX", "elsewhere");
@@ -436,8 +419,7 @@ int main(void)
 		CLAIM(a_clock_that_nobody_made_is_refused),
 		CLAIM(what_is_missing_is_asked_for_and_nothing_is_done),
 		CLAIM(imported_mail_keeps_its_uids_on_all_nodes),
-		CLAIM(mail_that_came_into_the_empty_mailbox_meanwhile_stays),
-		CLAIM(from_format_6_on_it_joins_the_imported_mail),
+		CLAIM(mail_that_came_into_the_empty_mailbox_meanwhile_joins_the_imported_mail),
 		CLAIM(one_source_that_two_nodes_import_comes_once),
 		CLAIM(an_old_uidvalidity_comes_once_to_a_name),
 		CLAIM(a_uidvalidity_that_is_not_adopted_differs_from_the_old_one),

@@ -20,8 +20,6 @@ static int setup_mail(void **state)
 
 	setup(state);
 	t = *state;
-	while (home_format(t->nodes[0]) < FORMAT_SEALED)
-		run(t, 0, op_create(OP_FORMAT));
 	deliver(t, 0, "INBOX", "one");
 	heal(t);
 	return 0;
@@ -83,15 +81,6 @@ static void an_entry_has_a_key_only_after_an_id_and_in_one_spelling(void **state
 	}
 	buf_finish(&again);
 	buf_finish(&name);
-}
-
-static void an_account_of_format_4_cannot_be_sealed(void **state)
-{
-	struct merge_test *t = *state;
-
-	while (home_format(t->nodes[0]) < FORMAT_PARTS)
-		run(t, 0, op_create(OP_FORMAT));
-	assert_int_equal(apply(t, 0, op_set_key(1)), FAIL_LATER);
 }
 
 /* Conversion. ------------------------------------------------------------------------------------------------------ */
@@ -269,7 +258,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_entry_has_a_key_only_after_an_id_and_in_one_spelling),
-		cmocka_unit_test_setup_teardown(an_account_of_format_4_cannot_be_sealed, setup, teardown),
 		CLAIM(conversion_changes_only_the_stored_form),
 		CLAIM(a_form_that_no_longer_suits_the_account_is_not_taken),
 		CLAIM(copies_deleted_mail_and_deleted_mailboxes_are_counted_and_converted),

@@ -17,8 +17,6 @@ static int setup_thin(void **state)
 	t = *state;
 	assert_int_equal(objstore_begin_promises(t->store->store, NULL), FAIL_NONE);
 	assert_int_equal(apply(t, op_create(OP_FIRST)), FAIL_NONE);
-	while (home_format(t->home) < FORMAT_PARTS)
-		assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
 	return 0;
 }
 

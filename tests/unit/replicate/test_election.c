@@ -52,7 +52,7 @@ static int setup(void **state)
 {
 	static const char *const names[NODES] = { "north", "east", "south", "west" };
 	struct election_test *t = mem_zalloc(sizeof(*t));
-	struct directory_op op = { .kind = DIRECTORY_NODE_FOUND, .speaks = 1 };
+	struct directory_op op = { .kind = DIRECTORY_NODE_FOUND };
 	struct directory_node node;
 
 	store_setup(&t->store);

@@ -72,11 +72,6 @@ static int setup(void **state)
 	world_setup(state);
 	north(*state)->peer_limited = true;
 	north(*state)->holds_only = ANNA;
-	for (unsigned format = 1; format < FORMAT_PARTS; format++) {
-		(void)commit(north(*state), BEN, op_create(OP_FORMAT));
-		(void)commit(north(*state), ANNA, op_create(OP_FORMAT));
-		(void)commit(south(*state), ANNA, op_create(OP_FORMAT));
-	}
 	return 0;
 }
 

@@ -168,7 +168,6 @@ static void deleted_mail_comes_with_its_octets(void **state)
 	int64_t time;
 
 	side_deliver(north(w), ANNA, 40, 1000);
-	change(north(w), OP_FORMAT, "", "");
 	change(north(w), OP_CREATE, "Old letters", "");
 	change(north(w), OP_COPY, "INBOX", "Old letters");
 	change(north(w), OP_CREATE, "From", "");
