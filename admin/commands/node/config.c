@@ -97,9 +97,7 @@ static bool is_reported(const struct config_call *c, const struct config_node *n
 static const struct config_node *shown_node(struct config_call *c)
 {
 	if (c->named && !is_reported(c, c->named))
-		command_err(c->ctx,
-			    "note: %s has not reported its settings, so its file may override these; an older "
-			    "release ignores them\n",
+		command_err(c->ctx, "note: %s has not reported its settings, so its file may override these\n",
 			    c->named->name);
 	return c->named ? c->named : &c->nodes[0];
 }
