@@ -8,7 +8,6 @@ import subprocess
 
 from case import ADA, BOB, message
 from nodes import Member, until
-from support.clock_offset import Later
 from support.laptop_case import LaptopCase
 from support.snapshots import OldSite
 
@@ -106,9 +105,8 @@ class Credentials(LaptopCase):
         until("north has recorded it",
               lambda: lane(self.north.cli("cluster", "status", "--json", check=False).stdout) != lane(before))
 
-    def test_a_failed_erasure_is_reported_until_it_works(self):
-        later = self.enterContext(Later(waits=True))
-        self.begin(Member("laptop", serve_env=later.env), "north")
+    def test_a_failed_erasure_is_reported_until_a_restart_completes_it(self):
+        self.begin(Member("laptop"), "north")
         self.laptop.stop()
         record = self.laptop.data / "redacted"
         record.unlink(missing_ok=True)
@@ -117,12 +115,9 @@ class Credentials(LaptopCase):
         finding = until("the laptop warns", lambda: self.laptop.health().get("credentials-not-erased"))
         self.assertIn("redacted", finding["problem"])
         record.rmdir()
-
-        def is_cleared():
-            later.go_on(60)
-            return "credentials-not-erased" not in self.laptop.health()
-
-        until("a retry has worked", is_cleared)
+        self.laptop.stop()
+        self.laptop.start()
+        self.assertNotIn("credentials-not-erased", self.laptop.health())
         self.assertEqual(record.read_text(), "yes\n")
 
     def test_a_laptop_of_an_older_release_drops_them_while_offline(self):

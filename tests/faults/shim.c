@@ -5,10 +5,13 @@
  * Calls: pwrite (and what makes room), fdatasync (and fsync), create (opening for writing, renaming), send (every other time, as
  * if a client read just then).  With the error STALL, the call waits until the text changes.
  *
+ * $SHIM_KILL_AT is a number N: the process is killed instead of its Nth fdatasync.
+ *
  * $SHIM_FILE_SYSTEM is the type that every file system says it is, in hexadecimal: statfs(2) lists them. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +49,15 @@ __attribute__((constructor)) static void open_control(void)
 		control = syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
 }
 
+static void kill_if_planned(const char *call)
+{
+	static _Atomic long syncs;
+	const char *at = getenv("SHIM_KILL_AT");
+
+	if (at && strcmp(call, "fdatasync") == 0 && ++syncs == strtol(at, NULL, 10))
+		(void)raise(SIGKILL);
+}
+
 /* 0, or the error with which `call` is to fail.  Direct system calls: ours would ask the shim again. */
 static int planned(const char *call)
 {
@@ -53,6 +65,7 @@ static int planned(const char *call)
 	char *at;
 	long n;
 
+	kill_if_planned(call);
 	if (control < 0)
 		return 0;
 	for (;; usleep(STALL_POLL_US)) {
