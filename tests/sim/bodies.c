@@ -20,6 +20,7 @@
 #include "mailbox/thin/receipts.h"
 #include "objstore/oid_list.h"
 #include "objstore/promise.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -29,6 +30,8 @@
 struct body {
 	UT_hash_handle hh;
 	struct oid blob;
+	struct node_set named;   /* the nodes that may have had it */
+	bool was_on_lost_disk;
 	bool released;           /* an op on a server has removed its last entry there */
 	struct node_set known;   /* the thin nodes that all such servers knew of */
 	struct node_set left;    /* the servers whose states it has left; a new one may still get an old state */
@@ -169,10 +172,58 @@ void bodies_each(struct sim_node *n, unsigned user, void (*each)(void *ctx, cons
 	each_in_deleted_mailboxes(n, user, each, ctx);
 }
 
-bool bodies_is_anywhere(const struct sim *sim, const struct oid *id)
+static void note_reached(struct sim_node *n, const struct oid *id)
+{
+	enum object_type type = OBJECT_BLOB;
+	struct commit commit;
+	struct tree_entry e;
+	struct buf bytes;
+	bool is_new, bad;
+
+	(void)oid_set_add(&n->reached, id, &is_new);
+	buf_init(&bytes, OBJECT_LEN_MAX);
+	if (is_new && objstore_read(n->store, id, &type, &bytes, NULL) != FAIL_NONE)
+		type = OBJECT_BLOB;
+	if (type == OBJECT_COMMIT && commit_parse(buf_view(&bytes), &commit, NULL) == FAIL_NONE)
+		note_reached(n, &commit.tree);
+	for (struct view rest = buf_view(&bytes); type == OBJECT_TREE && tree_next(&rest, &e, &bad);)
+		if (e.is_tree)
+			note_reached(n, &e.id);
+		else
+			(void)oid_set_add(&n->reached, &e.id, NULL);
+	buf_finish(&bytes);
+}
+
+static void list_ref(void *list, const char *name, const struct oid *id)
+{
+	(void)name;
+	oid_list_add(list, id);
+}
+
+static bool is_reached(struct sim_node *n, const struct oid *id)
+{
+	struct oid_list refs = { 0 };
+
+	if (n->reached_in != n->sim->turns) {
+		n->reached_in = n->sim->turns;
+		oid_set_clear(&n->reached);
+		objstore_each_ref(n->store, "refs/", list_ref, &refs);
+	}
+	for (size_t i = 0; i < refs.n; i++)
+		note_reached(n, &refs.at[i]);
+	oid_list_finish(&refs);
+	return oid_set_find(&n->reached, id);
+}
+
+static bool has_copy(struct sim_node *n, const struct oid *id)
+{
+	return n->up && objstore_has(n->store, id) && is_reached(n, id);
+}
+
+bool bodies_is_anywhere(struct sim *sim, const struct oid *id)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && objstore_has(sim->nodes[i].store, id))
+		if (has_copy(&sim->nodes[i], id))
 			return true;
 	return false;
 }
@@ -280,6 +331,28 @@ static struct body *body_of(struct sim *sim, const struct oid *blob)
 	return b;
 }
 
+void bodies_note_named(struct sim_node *n, const struct oid *blob)
+{
+	node_set_add(&body_of(n->sim, blob)->named, n->index);
+}
+
+void bodies_note_handed_over(const struct sim_node *n)
+{
+	for (struct body *b = n->sim->bodies; b; b = b->hh.next)
+		for (unsigned i = 0; node_set_has(&b->named, n->index) && i < n->sim->n_nodes; i++)
+			if (!n->sim->nodes[i].grants)
+				node_set_add(&b->named, i);
+}
+
+bool bodies_was_on_lost_disk(struct sim *sim, const struct oid *blob)
+{
+	const bool was = body_of(sim, blob)->was_on_lost_disk;
+
+	if (was)
+		limits_note(sim, LIMIT_NO_COPY);
+	return was;
+}
+
 static void add_id(struct id_list *l, const struct oid *id)
 {
 	if (!(l->n & (l->n - 1))) /* it is full */
@@ -324,7 +397,7 @@ static bool may_be_lost(struct sim *sim, const struct oid *blob)
 
 	for (unsigned i = 0; i < sim->n_nodes && b->released; i++)
 		unknown |= sim->nodes[i].was_thin && !node_set_has(&b->known, i);
-	return sim->disk_lost || b->dropped || unknown;
+	return b->dropped || unknown || bodies_was_on_lost_disk(sim, blob);
 }
 
 static bool has_deletion(const struct body *b, struct stamp deleted)
@@ -379,8 +452,7 @@ static void check_newly_named(struct sim_node *n, unsigned user, const struct oi
 {
 	struct sim *sim = n->sim;
 
-	if (!body_of(sim, blob)->released || !node_set_has(&body_of(sim, blob)->left, n->index) ||
-	    may_be_lost(sim, blob))
+	if (!body_of(sim, blob)->released || !node_set_has(&body_of(sim, blob)->left, n->index))
 		return;
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		const struct sim_node *other = &sim->nodes[i];
@@ -388,7 +460,7 @@ static void check_newly_named(struct sim_node *n, unsigned user, const struct oi
 		if (other->was_complete && (!other->is_named_known[user] || has_id(&other->named[user], blob)))
 			return;
 	}
-	if (!is_expired(n, user, blob))
+	if (!is_expired(n, user, blob) && !may_be_lost(sim, blob))
 		sim_broken(sim, "B2: message %.8s comes back on %s after all servers have forgotten it",
 			   oid_hex(blob).s, n->name);
 }
@@ -429,8 +501,10 @@ static void check_not_held(struct sim *sim, const struct oid *blob)
 
 void bodies_disk_lost(struct sim_node *n)
 {
-	for (struct body *b = n->sim->bodies; b; b = b->hh.next)
+	for (struct body *b = n->sim->bodies; b; b = b->hh.next) {
+		b->was_on_lost_disk |= node_set_has(&b->named, n->index);
 		node_set_drop(&b->held, n->index);
+	}
 }
 
 void bodies_note_state(struct sim_node *n, unsigned user)
@@ -439,6 +513,8 @@ void bodies_note_state(struct sim_node *n, unsigned user)
 
 	note_dropped(n);
 	bodies_each(n, user, add_blob, &is);
+	for (size_t i = 0; i < is.n; i++)
+		bodies_note_named(n, &is.at[i]);
 	each_in_live_mailboxes(n, user, note_deletion, n->sim);
 	for (size_t i = 0; i < was->n; i++)
 		if (!has_id(&is, &was->at[i]))
@@ -515,7 +591,7 @@ static bool is_nowhere(struct sim *sim, const struct orphan *o)
 	if (!oid_equal(&o->missing, &o->blob))
 		m.parts = o->missing;
 	for (unsigned i = 0; i < sim->n_nodes; i++)
-		if (sim->nodes[i].up && objstore_has(sim->nodes[i].store, &o->missing))
+		if (has_copy(&sim->nodes[i], &o->missing))
 			return bodies_missing(&sim->nodes[i], &m).nowhere;
 	return true;
 }
@@ -661,7 +737,7 @@ static void check_readable(void *node, const struct message *m)
 	buf_init(&text, MESSAGE_LEN_MAX);
 	if (content_read(&n->source, message_stored(m), &text, &why) == FAIL_NONE)
 		bodies_check_bytes(n, &m->blob, buf_view(&text));
-	else if (!n->sim->disk_lost) /* else sim_settle has seen that no node has it */
+	else if (!bodies_missing(n, m).nowhere || !bodies_was_on_lost_disk(n->sim, &m->blob))
 		sim_broken(n->sim, "B1: message %.8s cannot be read on %s: %s", oid_hex(&m->blob).s, n->name, why.text);
 	else
 		check_not_held(n->sim, &m->blob);

@@ -18,14 +18,20 @@ struct missing {
 	bool elsewhere, nowhere;
 };
 struct missing bodies_missing(struct sim_node *n, const struct message *m);
-/* True if a node that is up has the object. */
-bool bodies_is_anywhere(const struct sim *sim, const struct oid *id);
+/* True if a node that is up has the object, and one of its refs reaches it.  Garbage is no copy. */
+bool bodies_is_anywhere(struct sim *sim, const struct oid *id);
+/* For a message that no node has: true if a disk that may have had it was destroyed or rolled back (within.h, L1). */
+bool bodies_was_on_lost_disk(struct sim *sim, const struct oid *blob);
 /* Aborts unless `bytes` are the message with this id. */
 void bodies_check_bytes(struct sim_node *n, const struct oid *blob, struct view bytes);
 
 /* Prints the receipts of a state, and each entry as UID:MESSAGE@ORIGIN[,X=DELETION]. */
 void bodies_say_state(struct sim_node *n, struct home *h);
 
+/* The node accepts the message, or has a state that names it. */
+void bodies_note_named(struct sim_node *n, const struct oid *blob);
+/* The node has erased an account, so other servers have taken over what it had. */
+void bodies_note_handed_over(const struct sim_node *n);
 /* The node has a new durable state; and that state was made by an op of its own. */
 void bodies_note_state(struct sim_node *n, unsigned user);
 void bodies_note_own_op(struct sim_node *n);

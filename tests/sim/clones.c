@@ -1,8 +1,8 @@
 /* tests/sim/clones.c - two copies of one node run at once, and both take mail, while nodes and links fail (C1 of
  * sim.h).
  *
- * Clones may assign one UID twice (docs/internals/merge.md, "Outside the guarantees").  The random clients of clients.c
- * tell messages by their UIDs alone, so these histories have clients of their own. */
+ * Clones may assign one UID twice (within.h, L2).  The random clients of clients.c tell messages by their UIDs alone,
+ * so these histories have clients of their own. */
 #include "bodies.h"
 #include "histories.h"
 

@@ -7,6 +7,7 @@
 
 #include "bodies.h"
 #include "placed.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -487,6 +488,7 @@ void sim_start_from_image(struct sim_node *n)
 	n->known = directory_ref(n->image_known);
 	end_orphans(n->sim, n);
 	shown_forget_unheard(n->sim);
+	limits_note_rollback(n, n->clock.clock.unix_ms(&n->clock.clock));
 	node_start(n);
 }
 

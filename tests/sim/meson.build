@@ -1,6 +1,6 @@
 sim_needs = [outbound, queue, erasure, cluster, replicate, mime, merge, mailbox, age, objstore, base]
 sim_parts = static_library('sim_parts', 'bodies.c', 'clients.c', 'copies.c', 'forgotten.c', 'meeting.c', 'members.c', 'network.c', 'node.c', 'node_peers.c', 'shown.c', 'shown_lost.c', 'sim.c',
-  'placed.c', 'placed_checks.c', 'placed_damage.c', 'sealed.c', 'thin.c', '../unit/seal_help.c', '../merge/private.c', '../../node/jobs/thinning_list.c',
+  'placed.c', 'placed_checks.c', 'placed_damage.c', 'sealed.c', 'thin.c', 'within.c', '../unit/seal_help.c', '../merge/private.c', '../../node/jobs/thinning_list.c',
   c_args: shown['all'])
 sim = executable('sim', 'seeds.c', 'clones.c', 'large.c', 'purged.c', 'reuse.c', 'sending.c', 'snapshots.c', c_args: shown['all'], link_with: [sim_parts, tests_share, msgtrace] + sim_needs,
   dependencies: [threads, crypto, xxhash, deflate, zlib])

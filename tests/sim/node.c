@@ -6,6 +6,7 @@
 #include "replicate/mover.h"
 #include "bodies.h"
 #include "placed.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -58,6 +59,7 @@ void node_init(struct sim *sim, unsigned index)
 	n->id = node_id_of_key(&n->key);
 	n->disk = disk_sim_create(&n->rng.rng);
 	n->exists = true;
+	oid_set_init(&n->reached, 0);
 	thin_choose_policy(n, sim->o.thin && !sim->o.servers_only && index > 0 && (index == 1 || sim_below(sim, 2)));
 }
 
@@ -80,6 +82,8 @@ void node_finish(struct sim_node *n)
 	directory_unref(&n->known);
 	directory_unref(&n->image_known);
 	lanes_finish(&n->forgotten);
+	lanes_finish(&n->worked);
+	oid_set_finish(&n->reached);
 	EVP_PKEY_free(n->private_key);
 }
 
@@ -377,6 +381,7 @@ void node_start(struct sim_node *n)
 	n->source.keys = n->sim->keys;
 	n->up = true;
 	n->dying = n->ticking = n->may_commit = false;
+	limits_note_start(n);
 	n->grown_at = 0;
 	n->links_tick_at = n->sim->now + sim_below(n->sim, LINKS_TICK_MS);
 	memset(n->dials, 0, sizeof(n->dials));

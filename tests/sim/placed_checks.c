@@ -2,6 +2,7 @@
  *
  * A mover confirms states that no actor has shown, and an erasure may become durable in a crash.  So this file reads
  * the refs after each step, and relies on no callback. */
+#include "bodies.h"
 #include "mailbox/state.h"
 #include "mailbox/users/released.h"
 #include "placed.h"
@@ -9,6 +10,7 @@
 #include "replicate/mover.h"
 #include "replicate/partial.h"
 #include "replicate/query.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -61,6 +63,7 @@ static void note_message(struct sim_node *n, unsigned user, const struct message
 
 	node_set_add(&l->ever, n->index);
 	node_set_add(&l->once, n->index);
+	bodies_note_named(n, &m->blob);
 	if (!n->grants && objstore_has(n->store, message_stored(m)))
 		node_set_add(&l->stored, n->index);
 }
@@ -116,6 +119,7 @@ static void note_erasure(struct sim_node *n, unsigned user)
 
 	sim_say(sim, "%s has erased %s", n->name, sim_users[user]);
 	sim->counts.released++;
+	bodies_note_handed_over(n);
 	n->accounts[user].is_away = n->accounts[user].has_no_clients = true;
 	if (!had_holder(n, user))
 		sim_broken(sim, "M2: %s has erased %s, which no other server serves", n->name, sim_users[user]);
@@ -126,10 +130,13 @@ static void note_erasure(struct sim_node *n, unsigned user)
 			continue;
 		node_set_drop(&l->ever, n->index);
 		node_set_drop(&l->stored, n->index);
-		if (may_have_confirmed(n, l->copy_lost_at))
-			l->acked &= !node_set_is_empty(&l->ever);
-		else if (l->acked && !l->may_go &&
-			 (node_set_is_empty(&l->ever) || (was_stored && node_set_is_empty(&l->stored))))
+		if (may_have_confirmed(n, l->copy_lost_at)) {
+			if (node_set_is_empty(&l->ever))
+				shown_no_copy_is_left(sim, l);
+			continue;
+		}
+		if (l->acked && !l->may_go &&
+		    (node_set_is_empty(&l->ever) || (was_stored && node_set_is_empty(&l->stored))))
 			sim_broken(sim, "M2: %s has erased the last copy of message %02x%02x… of %s", n->name,
 				   l->guid.at[0], l->guid.at[1], sim_users[user]);
 	}
@@ -266,7 +273,11 @@ void placed_check_end(struct sim *sim)
 			node_set_add(&laptops, i);
 	if (sim->counts.lanes > 0 && !sim->disk_lost)
 		sim_broken(sim, "M3: a node has lost its lane, although none was restored or removed");
-	for (const struct letter *l = sim->letters; l; l = l->hh.next)
-		if (l->acked && !l->may_go && is_lost(sim, l->user) && !node_set_meets(&l->ever, &laptops))
+	for (const struct letter *l = sim->letters; l; l = l->hh.next) {
+		if (!l->acked || l->may_go || !is_lost(sim, l->user))
+			continue;
+		if (!node_set_meets(&l->ever, &laptops))
 			sim_broken(sim, "P3: no node has %s, for whom mail was acknowledged", sim_users[l->user]);
+		limits_note(sim, LIMIT_NO_COPY);
+	}
 }

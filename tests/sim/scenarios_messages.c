@@ -1,5 +1,6 @@
 /* tests/sim/scenarios_messages.c - messages and flags on two sides that do not hear each other (docs/merge.md). */
 #include "play.h"
+#include "within.h"
 #include "state.h"
 
 #include "lib/base/banned.h"
@@ -171,6 +172,51 @@ static void split_brain(struct sim *sim)
 #define SCENARIO(f) { #f, f, 2, 1 }
 #define FROM_ONE(f) { #f, f, 1, 1 }
 
+/* The two nodes reach each other, and no other, until they agree. */
+static void meet_alone(struct sim *sim, unsigned one, unsigned other)
+{
+	sim_join(sim, NODES(one), NODES(other));
+	sim_break(sim, NODES(one), NODES(other));
+	sim_run(sim, 60000);
+	sim_cut(sim, NODES(one), NODES(other));
+}
+
+static void archive_all(struct sim *sim, unsigned node)
+{
+	struct op *op = play_op(OP_MOVE, "INBOX", "Archive");
+
+	op->uids = arena_alloc(&op->arena, sizeof(op->uids[0]));
+	op->uids[op->n_uids++] = (struct uid_range){ 1, UID_LAST };
+	if (play_try(sim, node, A, op) != FAIL_NONE)
+		sim_broken(sim, "the message is not moved");
+}
+
+/* North and south each move it, and expunge it.  East and west carry each move to the other side. */
+static void a_message_that_both_sides_have_moved_and_expunged_comes_back_only_once(struct sim *sim)
+{
+	const unsigned east = SOUTH + 1, west = SOUTH + 2;
+	const struct node_set all = node_set_first(sim_nodes(sim));
+
+	play_append(sim, NORTH, A, "INBOX", "twice");
+	sim_settle(sim);
+	sim_cut(sim, all, all);
+	archive_all(sim, NORTH);
+	archive_all(sim, SOUTH);
+	meet_alone(sim, NORTH, east);
+	meet_alone(sim, SOUTH, west);
+	play_expunge(sim, NORTH, A, "Archive", "twice");
+	play_expunge(sim, SOUTH, A, "Archive", "twice");
+	meet_alone(sim, NORTH, west);
+	meet_alone(sim, SOUTH, east);
+	sim_heal(sim);
+	sim_settle(sim);
+	if (!limits_apply(sim, LIMIT_TWO_EXPUNGES))
+		sim_broken(sim, "the run does not name its limit");
+	play_expunge(sim, NORTH, A, "Archive", "twice");
+	sim_settle(sim);
+	play_expect(sim, A, "Archive", "");
+}
+
 const struct scenario message_scenarios[] = {
 	SCENARIO(another_message_is_the_next_on_each_side),
 	SCENARIO(another_message_is_the_next_on_each_side_and_one_is_expunged),
@@ -178,5 +224,7 @@ const struct scenario message_scenarios[] = {
 	FROM_ONE(flags_that_were_changed_before_and_after_the_first_sync_all_hold),
 	SCENARIO(no_uid_is_given_again_when_no_message_is_left),
 	SCENARIO(split_brain),
+	{ "a_message_that_both_sides_have_moved_and_expunged_comes_back_only_once",
+	  a_message_that_both_sides_have_moved_and_expunged_comes_back_only_once, 4, 1 },
 	{ 0 },
 };

@@ -5,6 +5,7 @@
 #include "placed.h"
 #include "play.h"
 #include "replicate/peers_state.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -346,8 +347,9 @@ static void bodies_that_no_node_has_hold_up_no_drain(struct sim *sim)
 	expect_handed_over(sim, SOUTH, EAST);
 }
 
-/* The laptop has south's changes, but not the bodies.  South cannot send them again. */
-static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(struct sim *sim)
+/* The laptop gets the state of south's changes, but not the bodies.  South has handed the account back to north, and
+ * north's image is older.  Returns the laptop. */
+static unsigned leave_bodies_on_north(struct sim *sim)
 {
 	const unsigned laptop = EAST;
 
@@ -364,7 +366,7 @@ static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(stru
 	for (unsigned i = 0; i < MANY; i++) {
 		char subject[32];
 
-		(void)snprintf(subject, sizeof(subject), "deleted later %u", i);
+		(void)snprintf(subject, sizeof(subject), "from south %u", i);
 		play_append(sim, SOUTH, A, "INBOX", subject);
 	}
 	move(sim, SOUTH, NODES(NORTH));
@@ -373,9 +375,11 @@ static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(stru
 	sim_open(sim, laptop, A);
 	run_until(sim, laptop, shows_many);
 	sim_stop(sim, laptop);
-	if (play_try(sim, NORTH, A, play_op(OP_RENAME, "INBOX", "Old")) != FAIL_NONE)
-		sim_broken(sim, "INBOX is not renamed");
-	play_delete(sim, NORTH, A, "Old");
+	return laptop;
+}
+
+static void roll_back_north(struct sim *sim, unsigned laptop)
+{
 	if (!sim_restore(sim, NORTH))
 		sim_broken(sim, "north is not rolled back");
 	sim_heal(sim);
@@ -383,6 +387,26 @@ static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(stru
 	sim_settle(sim);
 	if (mailbox_info(play_mailbox(sim, NORTH, A, "Sent"))->messages != 1)
 		sim_broken(sim, "north lacks the laptop's message");
+}
+
+/* South cannot send its changes again. */
+static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(struct sim *sim)
+{
+	const unsigned laptop = leave_bodies_on_north(sim);
+
+	if (play_try(sim, NORTH, A, play_op(OP_RENAME, "INBOX", "Old")) != FAIL_NONE)
+		sim_broken(sim, "INBOX is not renamed");
+	play_delete(sim, NORTH, A, "Old");
+	roll_back_north(sim, laptop);
+}
+
+/* South's store may still have the bodies, but no ref reaches them, so they are no copy. */
+static void mail_is_lost_with_its_only_holder(struct sim *sim)
+{
+	roll_back_north(sim, leave_bodies_on_north(sim));
+	play_expect_on(sim, NORTH, A, "INBOX", "1 first");
+	if (!limits_apply(sim, LIMIT_NO_COPY))
+		sim_broken(sim, "the run does not name its limit");
 }
 
 /* (M4) */
@@ -446,6 +470,7 @@ const struct scenario placed_scenarios[] = {
 	SCENARIO(bodies_that_no_node_has_hold_up_no_move, 3),
 	SCENARIO(bodies_that_no_node_has_hold_up_no_drain, 3),
 	SCENARIO(a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost, 2),
+	SCENARIO(mail_is_lost_with_its_only_holder, 2),
 	SCENARIO(a_holder_that_lacks_bodies_reads_the_others, 3),
 	SCENARIO(a_message_in_any_stored_form_is_not_missing, 2),
 	{ 0 },

@@ -2,7 +2,7 @@
 #include "mailbox/table.h"
 #include "objstore/store.h"
 #include "play.h"
-#include "state.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -169,21 +169,48 @@ static void a_refused_change_in_the_image_hides_no_mail(struct sim *sim)
 	play_expect(sim, A, "INBOX", "1 old, ^ since");
 }
 
-/* The floor does not rise between the refusal and the next message.  The checks of P1 decide. */
-static void a_refused_message_in_the_image_shares_no_uid(struct sim *sim)
+static void have_append_refused(struct sim *sim)
 {
 	struct op *op;
 
+	sim_disk_fails(sim, NORTH, 2);
+	do {
+		op = play_op(OP_APPEND, "INBOX", "");
+		op_add_message(op, blob_create(VIEW("refused")), 1732287159, 0, NULL, 0);
+	} while (play_try(sim, NORTH, A, op) == FAIL_NONE);
+	sim_disk_fails(sim, NORTH, 0);
+}
+
+/* The floor does not rise between the refusal and the next message.  The checks of P1 decide. */
+static void a_refused_message_in_the_image_shares_no_uid(struct sim *sim)
+{
 	play_append(sim, NORTH, A, "INBOX", "old");
 	sim_settle(sim);
 	for (unsigned i = 0; i < 20; i++) {
-		sim_disk_fails(sim, NORTH, 2);
-		do {
-			op = play_op(OP_APPEND, "INBOX", "");
-			op_add_message(op, blob_create(VIEW("refused")), 1732287159, 0, NULL, 0);
-		} while (play_try(sim, NORTH, A, op) == FAIL_NONE);
-		sim_disk_fails(sim, NORTH, 0);
+		have_append_refused(sim);
 		sim_image(sim, NORTH);
+		play_append(sim, NORTH, A, "INBOX", "since");
+		sim_settle(sim);
+		if (!sim_restore_unseen(sim, NORTH))
+			sim_broken(sim, "north is not rolled back");
+		sim_settle(sim);
+	}
+}
+
+/* A power cut makes north forget what it has refused, and its clock is hours behind, so the floor does not help.  Not
+ * every refused message reaches the image.  sim_settle checks that the UID is retired. */
+static void a_uid_that_a_wrong_clock_leaves_unprotected_is_retired(struct sim *sim)
+{
+	play_append(sim, NORTH, A, "INBOX", "old");
+	sim_settle(sim);
+	for (unsigned i = 0; !limits_apply(sim, LIMIT_FORMER_SELF); i++) {
+		if (i == 20)
+			sim_broken(sim, "no UID is assigned again");
+		sim_clock_jumps(sim, NORTH, -5 * INT64_C(3600000) - sim->nodes[NORTH].clock.wall);
+		have_append_refused(sim);
+		sim_image(sim, NORTH);
+		sim_crash(sim, NORTH);
+		play_heal(sim);
 		play_append(sim, NORTH, A, "INBOX", "since");
 		sim_settle(sim);
 		if (!sim_restore_unseen(sim, NORTH))
@@ -227,6 +254,8 @@ const struct scenario rollback_scenarios[] = {
 	  1 },
 	{ "a_refused_change_in_the_image_hides_no_mail", a_refused_change_in_the_image_hides_no_mail, 2, 1 },
 	{ "a_refused_message_in_the_image_shares_no_uid", a_refused_message_in_the_image_shares_no_uid, 2, 1 },
+	{ "a_uid_that_a_wrong_clock_leaves_unprotected_is_retired",
+	  a_uid_that_a_wrong_clock_leaves_unprotected_is_retired, 2, 1 },
 	{ "a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken",
 	  a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken, 2, 1 },
 	{ "a_snapshot_with_memory_keeps_what_it_has_queued_and_not_sent",

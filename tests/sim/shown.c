@@ -7,6 +7,7 @@
 #include "mailbox/state.h"
 #include "bodies.h"
 #include "placed.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -52,21 +53,30 @@ static size_t lower_name(const struct box *b, uint32_t uid)
 	return low;
 }
 
-struct name *shown_name(const struct box *b, uint32_t uid)
+struct name *shown_next_name(const struct box *b, uint32_t uid, const struct name *last)
 {
-	size_t i = lower_name(b, uid);
+	size_t i = last ? (size_t)(last - b->names) + 1 : lower_name(b, uid);
 
 	return i < b->n_names && b->names[i].uid == uid ? &b->names[i] : NULL;
 }
 
-static struct name *add_name(struct box *b, uint32_t uid, const struct guid *guid, bool is_of_clone)
+static struct name *find_name(const struct box *b, uint32_t uid, const struct guid *guid)
 {
-	size_t i = lower_name(b, uid);
+	struct name *name = shown_next_name(b, uid, NULL);
+
+	while (name && !guid_equal(&name->guid, guid))
+		name = shown_next_name(b, uid, name);
+	return name;
+}
+
+static struct name *add_name(struct box *b, const struct message *m, const struct sim_node *n)
+{
+	size_t i = lower_name(b, m->uid);
 
 	if (!(b->n_names & (b->n_names - 1))) /* it is full */
 		b->names = mem_grow(b->names, b->n_names ? 2 * b->n_names : 1, sizeof(b->names[0]));
 	memmove(b->names + i + 1, b->names + i, (b->n_names++ - i) * sizeof(b->names[0]));
-	b->names[i] = (struct name){ .uid = uid, .guid = *guid, .is_of_clone = is_of_clone };
+	b->names[i] = (struct name){ .uid = m->uid, .guid = m->guid, .first = n->index, .shown_at = n->sim->now, .may_recur = n->is_cloned };
 	return &b->names[i];
 }
 
@@ -229,14 +239,16 @@ struct looking {
 /* P1. */
 static void check_name(struct looking *l, const struct message *m)
 {
-	struct name *name = shown_name(l->box, m->uid);
+	struct name *name = find_name(l->box, m->uid, &m->guid);
 
+	for (const struct name *other = NULL; !name && (other = shown_next_name(l->box, m->uid, other));) {
+		if (!other->may_recur)
+			sim_broken(l->sim, "P1: UID %u of %.*s names two messages on %s: %02x%02x… and %02x%02x…", m->uid, VIEW_FMT(l->info->name),
+				   l->node->name, other->guid.at[0], other->guid.at[1], m->guid.at[0], m->guid.at[1]);
+		limits_note(l->sim, LIMIT_FORMER_SELF);
+	}
 	if (!name)
-		name = add_name(l->box, m->uid, &m->guid, l->node->is_cloned);
-	name->is_ambiguous |= name->is_of_clone && l->node->is_cloned && !guid_equal(&name->guid, &m->guid);
-	if (!name->is_ambiguous && !guid_equal(&name->guid, &m->guid))
-		sim_broken(l->sim, "P1: UID %u of %.*s names two messages on %s: %02x%02x… and %02x%02x…", m->uid, VIEW_FMT(l->info->name),
-			   l->node->name, name->guid.at[0], name->guid.at[1], m->guid.at[0], m->guid.at[1]);
+		name = add_name(l->box, m, l->node);
 	node_set_add(&name->on.nodes, l->node->index);
 }
 
@@ -284,8 +296,11 @@ static void hold(struct looking *l, const struct message *m, bool is_pending)
 
 	/* Moved to where it was on two sides, expunged by one who knew the one move: it stays for the other's sake, and has
 	 * the larger origin as soon as it meets the first again (J4).  Nothing comes back by that. */
-	if (node_set_has(&i->lost, node) && was_there(l, &m->guid))
+	if (node_set_has(&i->lost, node) && was_there(l, &m->guid)) {
+		limits_note(l->sim, LIMIT_TWO_EXPUNGES);
 		node_set_drop(&i->lost, node);
+	}
+	bodies_note_named(l->node, &m->blob);
 	if (!is_pending)
 		node_set_add(&i->numbered, node);
 	else if (!i->left)
@@ -696,13 +711,13 @@ static void take_in(struct asked *a, const struct op_result *result)
 
 	for (unsigned i = 0; i < result->n; i++) {
 		struct letter *l = shown_letter(a->sim, &result->guids[i], a->user);
-		const struct name *name;
 
 		check_copies(a, l);
 		copies_check_bytes(a, l, i);
 		l->acked = true;
-		name = b && result->to[i] ? shown_name(b, result->to[i]) : NULL;
-		if (result->to[i] && (!name || !(name->is_ambiguous || guid_equal(&name->guid, &l->guid))))
+		l->acked_by = a->node;
+		l->acked_ms = a->sim->now + a->sim->nodes[a->node].clock.wall;
+		if (result->to[i] && !(b && find_name(b, result->to[i], &l->guid)))
 			sim_broken(a->sim, "%s says UID %u of a message that has another", a->sim->nodes[a->node].name, result->to[i]);
 		if (b && result->uidvalidity != b->uidvalidity)
 			sim_broken(a->sim, "%s says a wrong UIDVALIDITY", a->sim->nodes[a->node].name);
@@ -754,6 +769,12 @@ static void note_letter(struct asked *a, const struct op *op, uint32_t uid, stru
 		l->wanted |= op->flags;
 }
 
+/* False if the UID has named several messages, and the node has not shown this one. */
+static bool may_mean(const struct box *b, const struct name *name, unsigned node)
+{
+	return node_set_has(&name->on.nodes, node) || !shown_next_name(b, name->uid, shown_next_name(b, name->uid, NULL));
+}
+
 void shown_asked(struct asked *a, const struct op *op)
 {
 	struct home *h = sim_home(a->sim, a->node, a->user);
@@ -769,11 +790,13 @@ void shown_asked(struct asked *a, const struct op *op)
 		snprintf(a->into, sizeof(a->into), "%.*s", VIEW_FMT(op->target));
 	if (op->kind == OP_DELETE)
 		note_going_with(a);
+	for (unsigned i = 0; i < op->n_messages; i++)
+		bodies_note_named(&a->sim->nodes[a->node], &op->messages[i].blob->id);
 	if (h)
 		note_going(a, &a->sim->nodes[a->node], h);
 	for (unsigned i = 0; b && i < op->n_uids; i++)
 		for (size_t k = lower_name(b, op->uids[i].first); k < b->n_names && b->names[k].uid <= op->uids[i].last; k++)
-			if (!b->names[k].is_ambiguous)
+			if (may_mean(b, &b->names[k], a->node))
 				note_letter(a, op, b->names[k].uid, shown_letter(a->sim, &b->names[k].guid, a->user));
 }
 
@@ -825,13 +848,16 @@ void shown_check_end(struct sim *sim, unsigned node)
 			if (mailbox_has_pending(m))
 				sim_broken(sim, "messages of %.*s wait for a UID for ever", VIEW_FMT(mailbox_info(m)->name));
 			mailbox_seek_uid(m, 1, &c);
-			while (mailbox_next(&c, &n->source, &msg, NULL, NULL) == FAIL_NONE)
+			while (mailbox_next(&c, &n->source, &msg, NULL, NULL) == FAIL_NONE) {
 				check_letter(sim, n, user, &msg);
+				limits_check_retired(n, box_of(sim, user, mailbox_info(m)), &msg);
+			}
 		}
 		home_unref(&h);
 	}
 	for (struct letter *l = sim->letters; l; l = l->hh.next)
-		if (l->acked && !l->may_go && !l->here && node_set_meets(&l->ever, &disks) && placed_keeps(n, l->user))
+		if (l->acked && !l->may_go && !l->here && node_set_meets(&l->ever, &disks) && placed_keeps(n, l->user) &&
+		    !limits_allow_removal(n, l))
 			sim_broken(sim, "P3: message %02x%02x… of %s was acknowledged, and is lost", l->guid.at[0], l->guid.at[1],
 				   sim_users[l->user]);
 }

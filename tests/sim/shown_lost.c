@@ -2,6 +2,7 @@
 #include "mailbox/state.h"
 #include "bodies.h"
 #include "placed.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -29,6 +30,12 @@ void shown_leaves(struct sim *sim, struct sim_node *n)
 
 void shown_image(struct sim *sim, struct sim_node *n)
 {
+	struct objstore_stats stats;
+
+	objstore_stats(n->store, &stats);
+	n->image_at = sim->now;
+	n->image_has_failed = stats.read_only;
+	n->restarted_ms = 0;
 	for (struct letter *l = sim->letters; l; l = l->hh.next)
 		if (node_set_has(&l->ever, n->index))
 			node_set_add(&l->imaged, n->index);
@@ -36,43 +43,24 @@ void shown_image(struct sim *sim, struct sim_node *n)
 			node_set_drop(&l->imaged, n->index);
 }
 
-/* What may be done otherwise: what is on no disk but these, of those that are there; only what is doomed, or all. */
-struct forgetting {
-	struct node_set there, just;
-	bool doomed;
-};
-
-static bool may_differ(const struct forgetting *f, const struct disks *on)
+/* What was done with a lane that may be given again, and is on no disk any more, may be done otherwise. */
+static void forget_done(struct sim *sim)
 {
-	const struct node_set disks = node_set_common(&on->nodes, &f->there);
+	const struct node_set there = shown_nodes(sim);
 
-	return node_set_equal(&disks, &f->just) && (on->doomed || !f->doomed);
-}
-
-static void forget_names(struct box *b, const struct forgetting *f)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < b->n_names; i++)
-		if (!may_differ(f, &b->names[i].on))
-			b->names[n++] = b->names[i];
-	b->n_names = n;
-}
-
-/* Who had such a thing from there, must forget it. */
-static void forget_done(struct sim *sim, const struct forgetting *f)
-{
 	for (size_t i = sim->n_boxes; i-- > 0;) {
 		struct box *b = &sim->boxes[i];
 
-		if (may_differ(f, &b->on)) {
+		if (b->on.doomed && !node_set_meets(&b->on.nodes, &there)) {
+			limits_note(sim, LIMIT_FORMER_SELF);
 			for (unsigned k = 0; k < b->n_shown; k++)
 				shown_unhold(sim, b->shown[k]);
 			shown_free_box(b);
 			*b = sim->boxes[--sim->n_boxes];
 			continue;
 		}
-		forget_names(b, f);
+		for (size_t k = 0; k < b->n_names; k++)
+			b->names[k].may_recur |= b->names[k].on.doomed && !node_set_meets(&b->names[k].on.nodes, &there);
 		for (unsigned w = 0; w < WANDERERS; w++) {
 			mem_free(b->known[w].at);
 			b->known[w] = (struct shown){ .n = 0 };
@@ -122,7 +110,7 @@ static struct lanes unheard_lanes(const struct sim *sim, const struct sim_node *
 	return lanes;
 }
 
-static bool is_of_lanes(const struct lanes *lanes, uint64_t number)
+bool shown_is_of_lanes(const struct lanes *lanes, uint64_t number)
 {
 	bool is = false;
 
@@ -137,9 +125,9 @@ static void doom(struct sim *sim, const struct lanes *lanes)
 	for (size_t i = 0; i < sim->n_boxes; i++) {
 		struct box *b = &sim->boxes[i];
 
-		b->on.doomed |= is_of_lanes(lanes, b->uidvalidity);
+		b->on.doomed |= shown_is_of_lanes(lanes, b->uidvalidity);
 		for (size_t k = 0; k < b->n_names; k++)
-			b->names[k].on.doomed |= is_of_lanes(lanes, b->names[k].uid / UID_BLOCK);
+			b->names[k].on.doomed |= shown_is_of_lanes(lanes, b->names[k].uid / UID_BLOCK);
 	}
 }
 
@@ -172,7 +160,7 @@ void shown_forget_unheard(struct sim *sim)
 		lanes_finish(&lanes);
 	}
 	if (any)
-		forget_done(sim, &(struct forgetting){ .there = shown_nodes(sim), .doomed = true });
+		forget_done(sim);
 }
 
 /* What the node has shown of these users (bits) counts for nobody any more. */
@@ -197,11 +185,14 @@ static void forget_shown(struct sim *sim, struct sim_node *n, unsigned users)
 static void recount_shown(struct sim *sim, const struct box *b, const struct shown *s)
 {
 	for (size_t i = 0; i < s->n; i++) {
-		const struct name *name = shown_name(b, s->at[i].uid);
-		struct letter *l = name ? shown_letter(sim, &name->guid, b->user) : NULL;
+		const struct name *name = shown_next_name(b, s->at[i].uid, NULL);
+		struct letter *l;
 
-		if (!l)
+		while (name && !node_set_has(&name->on.nodes, s->node))
+			name = shown_next_name(b, name->uid, name);
+		if (!name)
 			continue;
+		l = shown_letter(sim, &name->guid, b->user);
 		l->shown_set |= (unsigned)s->at[i].flags;
 		l->shown_unset |= ~(unsigned)s->at[i].flags;
 	}
@@ -216,9 +207,18 @@ static void recount_flags(struct sim *sim)
 		for (unsigned n = 0; n < sim->boxes[i].n_shown; n++)
 			recount_shown(sim, &sim->boxes[i], sim->boxes[i].shown[n]);
 	for (struct letter *l = sim->letters; l; l = l->hh.next) {
+		if (l->acked && !l->may_go && ((l->set & ~l->shown_set) || (l->unset & ~l->shown_unset)))
+			limits_note(sim, LIMIT_NO_COPY);
 		l->set &= l->shown_set;
 		l->unset &= l->shown_unset;
 	}
+}
+
+void shown_no_copy_is_left(struct sim *sim, struct letter *l)
+{
+	if (l->acked && !l->may_go)
+		limits_note(sim, LIMIT_NO_COPY);
+	l->acked = false;
 }
 
 void shown_erased(struct sim *sim, struct sim_node *n, unsigned user)
@@ -230,12 +230,13 @@ void shown_erased(struct sim *sim, struct sim_node *n, unsigned user)
 void shown_disk_lost(struct sim *sim, struct sim_node *n, enum lost how)
 {
 	struct node_set there = shown_nodes(sim);
+	struct lanes worked = lanes_worked(n->known, &n->id);
 
 	sim->disk_lost = true;
 	bodies_disk_lost(n);
 	placed_disk_lost(n);
-	if (how == LOST_UNSEEN) /* it does not know that it is an image */
-		forget_done(sim, &(struct forgetting){ .there = there, .just = NODES(n->index) });
+	lanes_raise(&n->worked, &worked);
+	lanes_finish(&worked);
 	forget_shown(sim, n, ~0u);
 	shown_forget_unheard(sim);
 	recount_flags(sim);
@@ -244,8 +245,8 @@ void shown_disk_lost(struct sim *sim, struct sim_node *n, enum lost how)
 			node_set_drop(&l->ever, n->index);
 		else
 			node_set_add(&l->ever, n->index);
-		if (l->acked && !node_set_meets(&l->ever, &there))
-			l->acked = false; /* nobody else had it: copies are only asked of nodes that are linked */
+		if (!node_set_meets(&l->ever, &there))
+			shown_no_copy_is_left(sim, l); /* copies are only asked of nodes that are linked */
 	}
 	if (how == LOST_FOR_EVER)
 		sim->counts.lost++;

@@ -9,6 +9,7 @@
 #include "mailbox/state.h"
 #include "bodies.h"
 #include "placed.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -248,6 +249,7 @@ static void note_ref(void *ctx, const char *name, const struct oid *id)
 struct lacking {
 	struct sim_node *node;
 	bool elsewhere, nowhere;
+	bool unexplained; /* no node has some message, and no lost disk had it */
 };
 
 static void look_for(void *ctx, const struct message *m)
@@ -257,6 +259,7 @@ static void look_for(void *ctx, const struct message *m)
 
 	l->elsewhere |= missing.elsewhere;
 	l->nowhere |= missing.nowhere;
+	l->unexplained |= missing.nowhere && !bodies_was_on_lost_disk(l->node->sim, &m->blob);
 }
 
 static bool has_partial(const struct sim_node *n)
@@ -284,13 +287,13 @@ static bool has_source(struct sim *sim, const struct sim_node *n)
  * else holds nobody is asked. */
 static bool waits_in_vain(struct sim *sim, struct sim_node *n)
 {
-	struct lacking l = { n, false, false };
+	struct lacking l = { .node = n };
 
 	if (!has_partial(n))
 		return false;
 	for (unsigned user = 0; user < sim->o.users; user++)
 		bodies_each(n, user, look_for, &l);
-	return !l.elsewhere && (l.nowhere ? sim->disk_lost : !has_source(sim, n));
+	return !l.elsewhere && (l.nowhere ? !l.unexplained : !has_source(sim, n));
 }
 
 /* As `cluster status` has it. */
@@ -754,6 +757,7 @@ void sim_destroy(struct sim **at)
 {
 	struct sim *sim = *at;
 
+	limits_print(sim);
 	for (unsigned i = 0; i < sim->o.nodes_max && sim->nodes[i].exists; i++)
 		node_finish(&sim->nodes[i]);
 	network_finish(sim);

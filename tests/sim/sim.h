@@ -36,13 +36,12 @@
  *   R2  the first user's laptop gets no mail of a successor;
  *   R3  mail for a removed user is bounced, unless the removing node had it, or that user has read, moved or deleted it;
  *   R4  in the end, no node has any mail of a removed user, in the account or in its store.
- * With two running copies of a node (clones.c), for which P1 allows that both assign the same UID:
+ * With two running copies of a node (clones.c):
  *   C1  the changes and the mail of either reach another node while both run.
  * What is on no disk any more, as the only ones that had it were lost, is promised to nobody; all else is.  A node that leaves has
  * seen to it that another has all.  A node that holds some users alone has nothing of the others.
  * P1 needs a floor of UIDs, and so a clock that is not behind.  Where clocks jump, a rolled-back node's is therefore set a day ahead; with
- * `has_true_clocks`, none is touched.
- * snapshots.c has the rollbacks without that care: it allows a UID to be assigned twice, as for clones, and checks all else.
+ * `has_true_clocks`, none is touched.  snapshots.c has the rollbacks without that care.  within.h has the exceptions that the checks allow.
  * sim_settle checks the rest: P6, nothing pending, all idle, and fsck.  What is broken is said with the seed and the last steps, and
  * the process ends. */
 #ifndef TESTS_SIM_H

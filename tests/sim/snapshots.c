@@ -5,7 +5,7 @@
 #include "bodies.h"
 #include "histories.h"
 #include "objstore/store.h"
-#include "state.h"
+#include "within.h"
 
 #include "lib/base/banned.h"
 
@@ -29,11 +29,14 @@ static void resume(struct sim *sim, struct sim_node *n, const struct snapshot *f
 {
 	copies_look_before_rollback(n);
 	sim_crash(sim, n->index);
-	shown_disk_lost(sim, n, LOST_UNSEEN);
+	shown_disk_lost(sim, n, LOST_SINCE_IMAGE);
 	sim_clock_jumps(sim, n->index, from->wall_ms - n->clock.clock.unix_ms(&n->clock.clock));
 	sim_start_from_image(n);
-	if (has_memory)
+	if (has_memory) {
 		n->store->run.current = from->run;
+		n->reuses_stamps = true;
+		limits_note_rollback(n, from->run.began_ms);
+	}
 }
 
 static void forget_deleted(struct sim *sim, struct sim_node *n)
@@ -96,8 +99,6 @@ void snapshots_live(struct sim *sim, bool has_memory, bool is_long_ago)
 	const struct node_set all = node_set_first(sim_nodes(sim)), alone = NODES(n->index);
 	struct snapshot snapshot;
 
-	for (unsigned i = 0; i < sim->n_nodes; i++)
-		sim->nodes[i].is_cloned = true;
 	clones_clients(sim, sim_below(sim, STEPS_MAX));
 	sim_heal(sim);
 	sim_settle(sim);

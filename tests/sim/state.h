@@ -6,6 +6,7 @@
 
 #include "lib/base/rng.h"
 #include "mailbox/directory.h"
+#include "objstore/oid_set.h"
 #include "replicate/exchange.h"
 #include "sim.h"
 
@@ -39,6 +40,11 @@ struct sim_node {
 	struct directory *known;  /* as it is on its disk, also while it is down, and when it is gone */
 	struct disk_image *image; /* NULL: none */
 	struct directory *image_known; /* as above, then */
+	int64_t image_at;
+	bool image_has_failed;    /* its last write had failed then */
+	int64_t restarted_ms;     /* by its clock, the first start after the image was made; 0: there was none */
+	bool reuses_stamps;       /* it went on from its image, and no run shows that */
+	struct lanes worked;      /* all with which it has worked on disks that are gone */
 	struct lanes forgotten;   /* with which it worked, and of which nobody heard any more */
 	bool restored;            /* set back, and not at rest since */
 	bool moved;               /* its folder is noted as a copy: cluster/place.h */
@@ -68,6 +74,8 @@ struct sim_node {
 	struct membership membership;
 	struct keeper *keepers[SIM_USERS_MAX];
 	struct source source;
+	struct oid_set reached;   /* by its refs, in the turn `reached_in` (bodies.c) */
+	uint64_t reached_in;
 	unsigned n_readings;      /* of clients, under way (thin.c) */
 	struct id_list named[SIM_USERS_MAX]; /* the messages of its newest states, … */
 	bool is_named_known[SIM_USERS_MAX];  /* … if it has shown one since its start, … */
@@ -166,9 +174,10 @@ struct box {
 		uint32_t uid;
 		struct guid guid;
 		struct disks on;
-		bool is_of_clone;  /* a clone has shown it first */
-		bool is_ambiguous; /* its twin has assigned it too */
-	} *names;                 /* ascending */
+		unsigned first;    /* the node that has shown it first, … */
+		int64_t shown_at;  /* … and when */
+		bool may_recur;    /* the UID may get another name (within.h, L2) */
+	} *names;                 /* ascending by UID */
 	size_t n_names;
 	struct disks on;          /* or was when it went */
 	struct shown **shown;     /* of the nodes that have shown it */
@@ -200,6 +209,8 @@ struct letter {
 	struct guid guid;
 	unsigned user;
 	bool acked, may_go, moved, here;
+	unsigned acked_by;
+	int64_t acked_ms;         /* by that node's clock, less the simulation's start */
 	bool is_late; /* the purge of a removed user's late mail has found it; R3 then replaces K1 */
 	struct node_set ever;     /* nodes that have had it */
 	struct node_set once;     /* … whatever became of their disks */
@@ -267,6 +278,7 @@ struct sim {
 	int64_t latest_wall;      /* the most that any wall clock has been ahead, in ms */
 	struct seal_keys *keys;   /* all that ever seal mail; NULL unless o.sealed */
 	bool inviting;
+	unsigned limits; /* bits: those that the run was within (within.h) */
 	bool disk_lost; /* some node's, or it was set back */
 	int64_t disk_lost_at;
 	struct inviting *telling; /* NULL: nobody waits until another has heard of a guest */
@@ -372,7 +384,8 @@ void shown_cut_off(struct asked *a); /* the node crashed over it */
 void shown_answer(struct asked *a, enum fail class, const struct op_result *result);
 struct letter *shown_letter(struct sim *sim, const struct guid *guid, unsigned user);
 struct box *shown_box(struct sim *sim, unsigned user, const struct guid *id);
-struct name *shown_name(const struct box *b, uint32_t uid); /* NULL: it has none */
+/* Returns the first name of the UID, or the one after `last`; NULL: there are no more. */
+struct name *shown_next_name(const struct box *b, uint32_t uid, const struct name *last);
 struct shown *shown_on(const struct box *b, unsigned node); /* NULL: it has shown nothing of it */
 void shown_unhold(struct sim *sim, struct shown *s); /* the node does not show what it did there */
 void shown_forget(struct sim *sim, struct box *b, unsigned node); /* it never did */
@@ -389,13 +402,13 @@ void shown_image(struct sim *sim, struct sim_node *n);
 void sim_make_image(struct sim_node *n);
 void sim_start_from_image(struct sim_node *n);
 /* What was on the node's disk is gone, and what it alone knew with it. */
-enum lost {
-	LOST_FOR_EVER,
-	LOST_SINCE_IMAGE,
-	LOST_UNSEEN, /* since the image, and it cannot know: what nobody else has seen it may do otherwise */
-};
+enum lost { LOST_FOR_EVER, LOST_SINCE_IMAGE };
+/* True if that block of UIDs, or that UIDVALIDITY, belongs to one of the lanes. */
+bool shown_is_of_lanes(const struct lanes *lanes, uint64_t number);
 struct node_set shown_nodes(const struct sim *sim);
 void shown_disk_lost(struct sim *sim, struct sim_node *n, enum lost how);
+/* The message is promised to nobody any more (within.h, L1). */
+void shown_no_copy_is_left(struct sim *sim, struct letter *l);
 /* The node has erased the account, and a disk that had confirmed it may be lost. */
 void shown_erased(struct sim *sim, struct sim_node *n, unsigned user);
 /* Some node that stays knows less than before. */

@@ -171,7 +171,7 @@ static void read_if_anywhere(void *node, const struct message *m)
 {
 	struct sim_node *n = node;
 
-	begin_read(n, m, !n->sim->disk_lost || !bodies_missing(n, m).nowhere);
+	begin_read(n, m, !bodies_missing(n, m).nowhere || !bodies_was_on_lost_disk(n->sim, &m->blob));
 }
 
 void thin_check_end(struct sim_node *n)
