@@ -185,7 +185,7 @@ static bool thinness_has_changed(struct membership *m, const struct directory *d
 /* (J5) True if one end of a link between full members is still recorded as joining.  The other end corrects that,
  * unless it runs release 1.1.  A node that has removed all others has nobody to link with. */
 static bool join_has_ended(struct membership *m, const struct directory *d, const struct directory_node *me,
-			     struct directory_op *op)
+			   struct directory_op *op)
 {
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		struct link *l = peers_slot(m->peers, slot);
@@ -308,33 +308,19 @@ void membership_begin(struct membership *m)
 		hold_for_others(m);
 }
 
-/* Retries on a node that found no lane, or whose disk failed while it took one. */
+/* Retries on a node whose switch to another lane has failed. */
 static void look_for_lane(struct membership *m)
 {
-	struct directory *d = m->host->directory(m->host);
-	uint32_t next;
-
-	if (m->standing.laneless && (!membership_has_lost_lane(m, d) || directory_lane_next(d, &m->me, &next))) {
-		m->standing.laneless = false;
-		take_lane(m);
-	}
-	directory_unref(&d);
+	if (!m->standing.laneless)
+		return;
+	m->standing.laneless = false;
+	take_lane(m);
 }
 
-/* True if there is another full member, linked or not, and no runs make it safe to do without it. */
-static bool needs_another(const struct membership *m)
-{
-	struct directory *d = m->host->directory(m->host);
-	bool needs = directory_format(d) < FORMAT_RUNS && there_is_another(d, &m->me, &m->me);
-
-	directory_unref(&d);
-	return needs;
-}
-
-/* (B4) */
+/* A copy takes a lane only once it has the directories of all linked full members (B4). */
 static bool awaits_directory(const struct membership *m)
 {
-	return m->copy && (!has_joined_all(m) || (m->told_lost && !peers_any_whole(m->peers) && needs_another(m)));
+	return m->copy && !has_joined_all(m);
 }
 
 void membership_tick(struct membership *m)
@@ -347,7 +333,7 @@ void membership_tick(struct membership *m)
 	if (!m->standing.held || over <= (peers_any_whole(m->peers) ? HELD_MORE_MS : 0))
 		return;
 	if (m->standing.laneless) {
-		look_for_lane(m); /* the cause may have been a disk error */
+		look_for_lane(m);
 	} else if (!awaits_directory(m)) {
 		let_go(m);
 	} else if (!m->standing.behind && !m->taking) {
@@ -436,8 +422,7 @@ bool membership_has_lost_lane(const struct membership *m, const struct directory
 {
 	uint32_t next;
 
-	return membership_has_lanes(d) && directory_lane(d, &m->me) == m->lost &&
-	       (directory_format(d) < FORMAT_RUNS || directory_lane_next(d, &m->me, &next));
+	return membership_has_lanes(d) && directory_lane(d, &m->me) == m->lost && directory_lane_next(d, &m->me, &next);
 }
 
 void membership_lane_taken(struct membership *m, bool taken)

@@ -2,19 +2,18 @@
  * steps by which a node is admitted or leaves (docs/internals/replication.md, "Members", "Rollbacks and clones").
  *
  * A node restored from an old copy has forgotten the UIDs and stamps that it assigned since, and would assign them
- * again.  From format 6 on, runs prevent that (mailbox/runs.h), and a new lane keeps the UIDs apart even if the clock
- * is wrong.  In these rules, a full member is one that holds all users:
+ * again.  Runs and the floor prevent that (mailbox/runs.h), and a new lane keeps the UIDs apart even if the clock is
+ * wrong.  In these rules, a full member is one that holds all users:
  *
  * (B1) A starting node makes no local change until another full member has sent all that it knows, and that member's
  *      directory has been merged here.  The node waits for the writer timeout if no member answers, and HELD_MORE_MS
  *      longer if one is linked.
  * (B2) A node that detects, or is told, that it is a copy makes no change until it has a new lane.
- * (B3) A node that finds no new lane keeps its old one.  Before format 6, it refuses all changes until it is given one.
+ * (B3) A node that finds no new lane keeps its old one.  If the switch fails, it refuses all changes, and retries.
  * (B4) Only other nodes know which lanes a copy has used or given away since the copy was made.  So it takes a new lane
  *      only once its directory includes those of all linked full members, both as of their greeting and as of the
  *      report that the lane is lost.  If the reporting peer is gone, the others suffice.  With no peer linked, a copy
- *      takes a lane after the writer timeout.  But before format 6, a copy that learned of its state from a peer keeps
- *      waiting, and refuses changes, as long as the cluster has another full member.
+ *      takes a lane after the writer timeout.
  *
  * A node may also have been removed while it was offline:
  *
@@ -48,7 +47,7 @@ struct standing {
 	bool held;     /* until another node has reported what it knows of this one (B1, B2) */
 	bool leaving;  /* until it is decided whether the node leaves its cluster */
 	bool behind;   /* held for so long that changes are refused instead of queued */
-	bool laneless; /* its lane is lost, and it has no other (B3) */
+	bool laneless; /* its lane is lost, and the switch to another has failed (B3) */
 	bool left;     /* it has left the cluster: changes would not be replicated */
 	bool removed;  /* a member refuses its key, and no other is linked (B5) */
 };
@@ -151,8 +150,8 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
  *      new node, to a member that has few, or on leaving.  Otherwise this node, if restored from an old copy, might
  *      give away the same lanes twice.
  * (J5) A new full member is recorded as `joining` until it has linked with another.  Until then it accepts no state
- *      from a limited node, so it has no changes or bodies but its own.  A join may have been abandoned, so nobody waits
- *      for such a member for long (replicate/keeper_limited.c). */
+ *      from a limited node, so it has no changes or bodies but its own.  A join may have been abandoned, so nobody
+ * waits for such a member for long (replicate/keeper_limited.c). */
 
 enum admission {
 	ADMISSION_BEGIN,

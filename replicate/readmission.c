@@ -2,7 +2,6 @@
 #include "replicate/readmission.h"
 
 #include "objstore/run.h"
-#include "replicate/membership.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -29,11 +28,9 @@ static enum fail found_again(const struct readmission *r, struct failure *why)
 	return r->change(r->ctx, &op, why);
 }
 
-/* Without runs, a change may repeat a stamp that another member has seen, so that member's directory comes first. */
 static enum fail restore_record(const struct readmission *r, const struct directory *d, struct failure *why)
 {
 	const struct voucher *v = &r->node.voucher;
-	const struct node_id me = node_id_of_key(&r->key);
 	struct directory_op op = { .kind = DIRECTORY_NODE_RESTORE,
 				   .name = v->name,
 				   .id = node_id_of_key(&v->key),
@@ -43,9 +40,6 @@ static enum fail restore_record(const struct readmission *r, const struct direct
 
 	if (directory_count(d, DIRECTORY_NODES) == 0)
 		f = found_again(r, why);
-	else if (directory_format(d) < FORMAT_RUNS &&
-		 admission_after(ADMISSION_BEGIN, d, &me, &op.id) == ADMISSION_AGREE)
-		f = r->agree(r->ctx, why);
 	if (f == FAIL_NONE || f == FAIL_EXISTS)
 		f = r->change(r->ctx, &op, why);
 	return f == FAIL_EXISTS ? FAIL_NONE : f;

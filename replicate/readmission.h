@@ -20,9 +20,8 @@ struct readmission {
 	void *ctx;                /* for the callbacks */
 	/* Returns a reference to the newest directory. */
 	struct directory *(*directory)(void *ctx);
-	/* As ADMISSION_SHARE and ADMISSION_AGREE (membership.h). */
+	/* As ADMISSION_SHARE (membership.h). */
 	enum fail (*share)(void *ctx, struct failure *why);
-	enum fail (*agree)(void *ctx, struct failure *why);
 	/* Merges the returning node's directory.  It is never called for a limited node. */
 	enum fail (*merge)(void *ctx, struct failure *why);
 	enum fail (*change)(void *ctx, struct directory_op *op, struct failure *why);

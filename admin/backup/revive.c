@@ -237,16 +237,6 @@ static enum fail hold_queue(const struct reviving *r, const struct home *state, 
 	return f;
 }
 
-/* Without lanes or a floor, this node would assign the UIDs that followed the backup. */
-static bool would_reuse_uids(struct node_host *h, const struct home *state)
-{
-	struct directory *d = h->directory(h);
-	const bool would = !home_is_shared(state) && directory_format(d) < FORMAT_RUNS;
-
-	directory_unref(&d);
-	return would;
-}
-
 enum fail backup_revive(struct command_ctx *ctx, struct view user, const struct home *state, struct source *backup,
 			size_t *n_held, struct failure *why)
 {
@@ -254,10 +244,6 @@ enum fail backup_revive(struct command_ctx *ctx, struct view user, const struct 
 	enum fail f;
 
 	*n_held = 0;
-	if (would_reuse_uids(ctx->host, state))
-		return fail_with(why, FAIL_REFUSED,
-				 "this backup is older than the cluster, so its UIDs cannot be kept; remove the user, "
-				 "add the user again, and repeat the command");
 	r.state = change_create();
 	r.batch = change_create();
 	r.mark = partial_mark_of(ctx->host->store, user);

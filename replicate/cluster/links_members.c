@@ -394,17 +394,6 @@ static enum fail next_lane(struct links *ls, bool renewed, struct failure *why)
 	return FAIL_NONE;
 }
 
-static const char *remedy_without_lane(struct links *ls)
-{
-	struct directory *d = links_directory(ls);
-	unsigned format = directory_format(d);
-
-	directory_unref(&d);
-	if (format < FORMAT_SPLIT_LANES)
-		return "upgrade all nodes: this node then gets a UID range and continues automatically";
-	return "remove this node from another node, then run init here and join again";
-}
-
 /* It may end before it has another lane, or find none: it has not forgotten then that this one is lost when it starts again. */
 static void work_take_lane(struct job *j)
 {
@@ -421,7 +410,7 @@ static void work_take_lane(struct job *j)
 	c->changed = f == FAIL_NONE;
 	if (f != FAIL_NONE)
 		log_say(LOG_ERROR, "lane-not-changed", "error", why.text, "remedy",
-			f == FAIL_REFUSED ? remedy_without_lane(c->links)
+			f == FAIL_REFUSED ? "remove this node from another node, then run init here and join again"
 					  : "once its disk works again, this node continues automatically",
 			NULL);
 	else if (place_note(data, &why) != FAIL_NONE)

@@ -66,13 +66,6 @@ static enum fail share_accounts(void *server, struct failure *why)
 	return s->host->share_homes(s->host, why);
 }
 
-static enum fail await_agreement(void *server, struct failure *why)
-{
-	const struct returning_server *s = server;
-
-	return s->host->tell_directory(s->host, why);
-}
-
 static enum fail merge_directory(void *server, struct failure *why)
 {
 	const struct returning_server *s = server;
@@ -114,7 +107,6 @@ void returning_serve(struct tls *tls, int fd, struct node_host *h, const struct 
 				       .ctx = &s,
 				       .directory = newest_directory,
 				       .share = share_accounts,
-				       .agree = await_agreement,
 				       .merge = merge_directory,
 				       .change = change_directory };
 	enum fail f = FAIL_NONE;

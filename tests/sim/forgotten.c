@@ -36,15 +36,6 @@ static enum fail share_accounts(void *ctx, struct failure *why)
 	return is_done && r->node->up ? FAIL_NONE : fail_with(why, FAIL_LATER, "its accounts are not shared yet");
 }
 
-static enum fail check_agreement(void *ctx, struct failure *why)
-{
-	const struct sim_return *r = ctx;
-
-	if (membership_has_told(&r->server->membership, directory_commit(r->server->directory)))
-		return FAIL_NONE;
-	return fail_with(why, FAIL_LATER, "no other member has its directory");
-}
-
 static enum fail merge_directory(void *ctx, struct failure *why)
 {
 	const struct sim_return *r = ctx;
@@ -98,7 +89,6 @@ bool sim_present_vouchers(struct sim_node *n, struct sim_node *server, bool may_
 				 .ctx = &(struct sim_return){ n, server, may_wait },
 				 .directory = newest_directory,
 				 .share = share_accounts,
-				 .agree = check_agreement,
 				 .merge = merge_directory,
 				 .change = change_directory };
 	struct failure why;

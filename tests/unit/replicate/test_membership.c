@@ -170,7 +170,7 @@ static uint32_t south_moves_on(void)
 	return directory_lane(test->theirs, &south(test->world)->id);
 }
 
-static int set_up(void **state, unsigned format)
+static int setup(void **state)
 {
 	void *world;
 
@@ -179,7 +179,7 @@ static int set_up(void **state, unsigned format)
 	test->world = world;
 	test->theirs = directory_empty();
 	test->ours = directory_empty();
-	add_nodes(format);
+	add_nodes(FORMAT_MAX);
 	begin_membership();
 	world_link(test->world);
 	world_settle(test->world);
@@ -188,16 +188,6 @@ static int set_up(void **state, unsigned format)
 	begin_membership(); /* from the image just made */
 	*state = test;
 	return 0;
-}
-
-static int setup(void **state)
-{
-	return set_up(state, FORMAT_MAX);
-}
-
-static int setup_without_runs(void **state)
-{
-	return set_up(state, FORMAT_RUNS - 1);
 }
 
 static int teardown(void **state)
@@ -279,31 +269,7 @@ static void it_does_not_wait_for_what_the_peer_changes_afterwards(void **state)
 	assert_new_lane(image, had);
 }
 
-static void it_refuses_changes_while_who_told_is_away(void **state)
-{
-	uint32_t image = own_lane(), had[2] = { south_moves_on(), south_moves_on() };
-	struct failure why;
-
-	(void)state;
-	test->slow = true;
-	world_link(test->world);
-	world_settle(test->world);
-	membership_lane_lost(&test->membership, image);
-	world_cut(test->world);
-	fetched_destroy(&test->came);
-	assert_int_equal(standing_check(&test->standing, &why), FAIL_AGAIN);
-	wait_s(100);
-	assert_int_equal(standing_check(&test->standing, &why), FAIL_LATER);
-	assert_int_equal(test->taken, 0);
-	test->slow = false;
-	world_link(test->world);
-	world_settle(test->world);
-	wait_s(1);
-	assert_int_equal(standing_check(&test->standing, &why), FAIL_NONE);
-	assert_new_lane(image, had);
-}
-
-static void with_runs_it_goes_on_while_who_told_is_away(void **state)
+static void it_goes_on_while_who_told_is_away(void **state)
 {
 	uint32_t image = own_lane();
 
@@ -329,27 +295,6 @@ static void it_refuses_changes_while_it_is_said_to_be_removed(void **state)
 	assert_int_equal(standing_check(&test->standing, &why), FAIL_LATER);
 	membership_note_removed(&test->membership, false);
 	assert_int_equal(standing_check(&test->standing, &why), FAIL_NONE);
-}
-
-static void it_goes_on_when_there_is_no_other_member_any_more(void **state)
-{
-	uint32_t image = own_lane();
-	struct directory_op leave = { .kind = DIRECTORY_NODE_LEAVE, .id = north(test->world)->id };
-
-	(void)state;
-	(void)south_moves_on();
-	test->slow = true;
-	world_link(test->world);
-	world_settle(test->world);
-	membership_lane_lost(&test->membership, image);
-	world_cut(test->world);
-	wait_s(100);
-	assert_true(test->standing.behind);
-	change(south(test->world), &test->ours, &leave);
-	membership_directory_moved(&test->membership);
-	wait_s(1);
-	assert_false(test->standing.held || test->standing.behind);
-	assert_false(lanes_overlap(own_lane(), image));
 }
 
 /* The node's own line about the lane may be the newer one. */
@@ -396,8 +341,7 @@ static void who_hears_that_it_is_no_member_has_told(void **state)
 	world_cut(test->world);
 }
 
-#define CLAIM(f)              cmocka_unit_test_setup_teardown(f, setup, teardown)
-#define CLAIM_WITHOUT_RUNS(f) cmocka_unit_test_setup_teardown(f, setup_without_runs, teardown)
+#define CLAIM(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
 {
@@ -405,10 +349,8 @@ int main(void)
 		CLAIM(it_takes_no_lane_before_it_has_the_directory_of_who_told),
 		CLAIM(nor_before_it_has_that_of_an_older_program),
 		CLAIM(it_does_not_wait_for_what_the_peer_changes_afterwards),
-		CLAIM_WITHOUT_RUNS(it_refuses_changes_while_who_told_is_away),
-		CLAIM(with_runs_it_goes_on_while_who_told_is_away),
+		CLAIM(it_goes_on_while_who_told_is_away),
 		CLAIM(it_refuses_changes_while_it_is_said_to_be_removed),
-		CLAIM_WITHOUT_RUNS(it_goes_on_when_there_is_no_other_member_any_more),
 		CLAIM(it_leaves_a_lane_of_which_it_hears_that_it_had_it),
 		CLAIM(who_hears_that_it_is_no_member_has_told),
 	};
