@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
+#include "mailbox/op.h"
 #include "mailbox/state.h"
 
 #include "lib/base/banned.h"
@@ -97,4 +98,34 @@ struct record *purge_with_pieces(const struct record *r, const struct oid *piece
 	mem_free(values);
 	mem_free(lines);
 	return next;
+}
+
+struct purge_level home_purge_level(const struct home *h)
+{
+	struct view text = home_setting(h, PURGE_LEVEL_KEY);
+	uint64_t clock, lane, created;
+
+	if (!view_decimal(view_cut(&text, ' '), CLOCK_MAX, &clock) ||
+	    !view_decimal(view_cut(&text, ' '), UINT32_MAX, &lane) || !view_decimal(text, INT64_MAX / 2000, &created))
+		return (struct purge_level){ 0 };
+	return (struct purge_level){ { clock, (uint32_t)lane }, (int64_t)created };
+}
+
+struct op *purge_level_op(struct purge_level level)
+{
+	struct op *op = op_create(OP_SETTING);
+	char text[64];
+
+	(void)snprintf(text, sizeof(text), "%llu %u %lld", (unsigned long long)level.origin.clock, level.origin.lane,
+		       (long long)level.created);
+	op->name = arena_copy(&op->arena, PURGE_LEVEL_KEY);
+	op->value = arena_copy(&op->arena, view_str(text));
+	return op;
+}
+
+bool home_predates_purge(const struct home *old, const struct home *h)
+{
+	const struct stamp purge = home_purge_level(h).origin;
+
+	return purge.clock > 0 && !past_has(home_past(old), purge);
 }

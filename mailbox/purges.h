@@ -2,7 +2,12 @@
  *
  * OP_PURGE removes the messages from the mailboxes and lists them here.  Each node, including one that reconnects
  * later, then erases them from its store and acknowledges with OP_PURGED.  The record is removed once all nodes have
- * done so.  Nothing here blocks. */
+ * done so.
+ *
+ * A node that is restored from an older image has the messages again, and no record tells it so.  So the account keeps
+ * its *purge level* for good: which purge was the newest to be completed.  It does not say what was purged.
+ *
+ * Nothing here blocks. */
 #ifndef MAILBOX_PURGES_H
 #define MAILBOX_PURGES_H
 
@@ -10,7 +15,8 @@
 #include "mailbox/table.h"
 
 #define PURGES_TABLE     VIEW(".purged")
-#define PURGE_PIECES_MAX 2048u /* listed in a record; ours: they fit beside PURGE_MAX messages */
+#define PURGE_LEVEL_KEY  VIEW("purged") /* the setting; its value is `CLOCK LANE TIME` */
+#define PURGE_PIECES_MAX 2048u          /* listed in a record; ours: they fit beside PURGE_MAX messages */
 
 /* True if the account has purge records. */
 bool home_has_purges(const struct home *h);
@@ -36,5 +42,16 @@ struct record *purge_record(struct view name, int64_t created, const struct oid 
 /* Returns the record with these pieces too, or with `unlisted` if they are too many; NULL if that changes nothing. */
 struct record *purge_with_pieces(const struct record *r, const struct oid *pieces, unsigned n, bool unlisted,
 				 struct stamp stamp);
+
+struct purge_level {
+	struct stamp origin; /* of the purge's record; zeros: there is no level */
+	int64_t created;     /* seconds since 1970 */
+};
+
+struct purge_level home_purge_level(const struct home *h);
+/* Returns the op that sets it. */
+struct op *purge_level_op(struct purge_level level);
+/* True if `old` is from before a purge that `h` knows to be completed, so that it may have the purged mail. */
+bool home_predates_purge(const struct home *old, const struct home *h);
 
 #endif

@@ -53,10 +53,11 @@ struct checking {
 
 unsigned loop_account_traits(const struct home *h)
 {
-	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (home_has_purges(h) ? ACCOUNT_HAS_PURGES : 0u) |
+	const bool has_purges = home_has_purges(h) || home_purge_level(h).origin.clock > 0;
+
+	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (has_purges ? ACCOUNT_HAS_PURGES : 0u) |
 	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) |
-	       (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) |
-	       (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u);
+	       (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) | (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u);
 }
 
 static bool label_key(struct keeper_env *env, struct age_key *out)
@@ -99,7 +100,9 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 		core_dumps_forbid();
 		(void)label_key(env, &(struct age_key){ 0 }); /* so that peers have it before mail needs it */
 	}
-	if (traits & ACCOUNT_HAS_PURGES)
+	if (keeper_take_missed_purge(k))
+		purging_repeat(w->node->purging, keeper_user(k));
+	if (h && home_has_purges(h))
 		purging_look(w->node->purging, keeper_user(k), keeper_take_unpurged(k));
 	if (traits & ACCOUNT_SEALED)
 		sealing_look(w->node->sealing, keeper_user(k));

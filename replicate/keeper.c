@@ -224,6 +224,7 @@ static void publish(struct keeper *k, struct flight *p)
 		k->fetched_flying = NULL;
 		k->env->fill(k->env, k, p->slot, &p->fetched->commit, true);
 	}
+	k->has_missed_purge |= p->has_missed_purge;
 	if (p->theirs)
 		(void)keeper_note_unpurged(k, p->theirs);
 	keeper_plan_thin_duty(k, p->theirs ? p->slot : PEERS_MAX);

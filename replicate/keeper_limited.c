@@ -38,7 +38,7 @@ bool keeper_may_replay(const struct keeper *k, unsigned slot, const struct op *o
 	if (op->kind == OP_RECORD)
 		return !view_equal(op->target, PURGES_TABLE) && !view_equal(op->target, SEAL_TABLE) &&
 		       !sets_attachment(op->edits);
-	return op->kind != OP_PURGE;
+	return op->kind != OP_PURGE && !(op->kind == OP_SETTING && view_equal(op->name, PURGE_LEVEL_KEY));
 }
 
 /* Waiting. --------------------------------------------------------------------------------------------------------- */

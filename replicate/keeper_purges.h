@@ -9,5 +9,7 @@
 
 /* True if such a state was taken in since the last call.  env->news follows each; its messages may still be coming. */
 bool keeper_take_unpurged(struct keeper *k);
+/* The same for a merge in which either state was from before the purge level, so that no record need list the mail. */
+bool keeper_take_missed_purge(struct keeper *k);
 
 #endif

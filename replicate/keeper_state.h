@@ -48,6 +48,7 @@ struct flight {
 	struct fetched *fetched; /* holds objects that are read before they are durable */
 	unsigned slot;           /* of the peer that brought `theirs` */
 	struct home *theirs;     /* its state; NULL: the change is our own */
+	bool has_missed_purge;   /* our state or the peer's was from before the purge level of `after` */
 	struct step_bases made_from;
 	struct keeper_reader *reader; /* owned: whom it answers, unless a server's state fails (keeper_note_missed) */
 	bool has_prelude;        /* keeper_thin_prelude has returned an op */
@@ -159,6 +160,7 @@ struct keeper {
 	int64_t overdue_ms;                /* steady: when a bit of it was last set */
 	bool told_alone;                   /* that mail has too few copies for lack of links was logged */
 	bool has_unpurged;                 /* keeper_take_unpurged */
+	bool has_missed_purge;             /* keeper_take_missed_purge */
 	bool missed;                       /* what a peer told could not be had, and nothing has been taken in since */
 	bool lacking;                      /* refs/partial/USER stood when it was looked last: states may lack messages … */
 	uint64_t whole_from;               /* … and none does from that position of the trail on */

@@ -1,6 +1,7 @@
 /* replicate/keeper_theirs.c - merges a peer's fully fetched state with ours (docs/internals/merge.md). */
 #include "replicate/keeper_state.h"
 
+#include "mailbox/purges.h"
 #include "mailbox/safeguard/safeguard.h"
 
 #include "lib/base/banned.h"
@@ -18,6 +19,8 @@ static void launch(struct taking *t, struct home *after, bool is_amended)
 	t->change = NULL;
 	p->after = after;
 	p->slot = t->slot;
+	p->has_missed_purge = home_predates_purge(t->theirs, after) ||
+			      (k->tip ? home_predates_purge(k->tip, after) : home_purge_level(after).origin.clock > 0);
 	if (!is_amended) {
 		p->theirs = home_ref(t->theirs);
 		objstore_pin(k->env->store, home_commit(p->theirs), PIN_MERGE); /* released by keeper_note_theirs */

@@ -65,6 +65,22 @@ static enum fail check_purge(struct amending *a, const struct record *r, const s
 	return home_put_record(a->next, a->source, PURGES_TABLE, r->name, NULL, NULL, a->change, why);
 }
 
+/* The purge level makes nodes erase history, so only servers set it (G3). */
+static enum fail check_purge_level(struct amending *a, struct failure *why)
+{
+	const struct home_line *is = home_line(a->next, "setting", PURGE_LEVEL_KEY);
+	const struct view was = home_setting(a->was, PURGE_LEVEL_KEY);
+
+	if (view_equal(was, home_setting(a->next, PURGE_LEVEL_KEY)))
+		return FAIL_NONE;
+	if (is && !stamp_is_seen(&a->was->seen, is->stamp) && a->by->awaits_server(a->by->ctx, is->stamp.lane))
+		return fail_with(why, FAIL_LATER,
+				 "it has a purge, which is accepted only from the server that began it");
+	a->report.purges++;
+	home_set_line(a->next, "setting", PURGE_LEVEL_KEY, was.len > 0 ? was : VIEW_NONE, a->stamp);
+	return FAIL_NONE;
+}
+
 static enum fail check_purges(struct amending *a, struct failure *why)
 {
 	struct table_records was = { 0 }, is = { 0 };
@@ -160,6 +176,8 @@ static enum fail amend(struct amending *a, struct failure *why)
 {
 	enum fail f = check_purges(a, why);
 
+	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
+		f = check_purge_level(a, why);
 	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
 		f = amending_keep_seal(a, why);
 	if (f == FAIL_NONE && a->by->unproven)

@@ -15,7 +15,7 @@
  * with a new format of accounts. */
 enum account_trait {
 	ACCOUNT_HAS_QUEUE = 1 << 0,
-	ACCOUNT_HAS_PURGES = 1 << 1,
+	ACCOUNT_HAS_PURGES = 1 << 1, /* or a purge level */
 	ACCOUNT_SHARES = 1 << 2,
 	ACCOUNT_SNOOZES = 1 << 4,    /* release 1.1 may have saved bit 3 */
 	ACCOUNT_SEALED = 1 << 5,     /* now, or at an earlier time */

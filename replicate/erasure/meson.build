@@ -3,6 +3,7 @@ public = ['erased_mail.h', 'erasure_query.h', 'form_batch.h', 'purge_pieces.h', 
   'seal_substitute.h', 'sealing.h']
 
 erasure = static_library('erasure',
+  'erased_level.c',
   'erased_mail.c',
   'erasure_query.c',
   'form_batch.c',

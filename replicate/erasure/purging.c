@@ -11,7 +11,10 @@
  * When all nodes that may have the mail are done, the store is checked once more for copies that arrived meanwhile, and
  * again after each state of a slow peer that lacks a part of the purge record, or brings a listed object back.  A day
  * later the purge record is deleted.  That of a retired account is only marked as ended, because a rolled-back node can
- * bring mail at any time; such mail is returned, and gets a new purge. */
+ * bring mail at any time; such mail is returned, and gets a new purge.
+ *
+ * A completed purge raises the account's purge level.  A node whose files are older, or that has merged an older state,
+ * no longer knows which messages to erase.  So it erases all of the account's history and garbage. */
 #include "replicate/erasure/purging.h"
 
 #include <pthread.h>
@@ -27,6 +30,7 @@
 #include "mailbox/users/user_names.h"
 #include "msgtrace/erase.h"
 #include "replicate/cluster/watch.h"
+#include "replicate/erasure/erased_level.h"
 #include "replicate/erasure/erasure_query.h"
 #include "replicate/erasure/purge_pieces.h"
 #include "replicate/partial.h"
@@ -52,7 +56,8 @@ struct open_purge {
 /* An account to which a peer may have brought purged mail since its last check. */
 struct returned_to {
 	UT_hash_handle hh;
-	char name[]; /* not terminated */
+	bool predates_level; /* that state was from before the purge level */
+	char name[];         /* not terminated */
 };
 
 /* State of an account that has purges. */
@@ -68,6 +73,7 @@ struct purged_user {
 	size_t n_left;           /* … and has left so many listed objects, because other mail has them */
 	bool may_be_back;        /* a peer may have brought purged mail since the last erasure … */
 	int64_t fetch_ms;        /* … or is still sending it: between checks for the end of that; 0: it is not */
+	bool predates_level;     /* as in struct returned_to */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
 	struct oid searched_for; /* … and the purge record then */
 	struct oid erased_up_to; /* the state whose history was erased while late mail was awaited */
@@ -91,9 +97,10 @@ struct purge_check {
 	char ref[REF_NAME_MAX + 1];
 	const struct record *record;
 	struct purge purge;
-	struct oid commit; /* of the state that has the record */
-	uint64_t modseq;   /* likewise */
-	bool has_user;     /* is_there_again, asked once: no mail may be taken out that was not returned first */
+	struct oid commit;        /* of the state that has the record */
+	uint64_t modseq;          /* likewise */
+	bool has_user;            /* is_there_again, asked once: no mail may be taken out that was not returned first */
+	struct purge_level level; /* of the account */
 	struct arena *arena;
 };
 
@@ -253,6 +260,17 @@ static bool retains_states(struct objstore *store, struct view user)
 	return !oid_is_none(&retained);
 }
 
+static enum fail erase_objects(const struct purge_check *c, const struct objstore_erasure *what, size_t *n_kept,
+			       struct failure *why)
+{
+	const struct purging_node *node = &c->purging->node;
+
+	if (retains_states(node->host->store, c->name)) /* the erasure would spare what these states name */
+		return fail_with(why, FAIL_AGAIN, "converted messages are still being fetched from another node");
+	node->forget_past(node->ctx, c->name);
+	return objstore_erase(node->host->store, what, n_kept, why);
+}
+
 /* Step 2.  *n_kept: the objects that stay, because other mail has them too. */
 static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failure *why)
 {
@@ -266,12 +284,9 @@ static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failu
 					 .needs_past = retains_states };
 	enum fail f;
 
-	if (retains_states(node->host->store, c->name)) /* the erasure would spare what these states name */
-		return fail_with(why, FAIL_AGAIN, "converted messages are still being fetched from another node");
 	if (p->n_blobs == 0 && !c->user->failing_ms && !is_there_again(c))
 		message_ids_add_account(node->purged, c->ref);
-	node->forget_past(node->ctx, c->name);
-	f = objstore_erase(node->host->store, &what, n_kept, why);
+	f = erase_objects(c, &what, n_kept, why);
 	return f == FAIL_NONE ? forget_derived(c, why) : f;
 }
 
@@ -318,6 +333,16 @@ static enum fail return_late_mail(const struct purge_check *c, size_t *n, struct
 	return f;
 }
 
+/* A failure costs only another erasure. */
+static void note_erased(const struct purge_check *c)
+{
+	const char *data = c->purging->node.host->data;
+	const struct stamp origin = record_origin(c->record);
+
+	if (c->purge.n_blobs > 0 && stamp_is_newer(origin, erased_level_read(data, c->name).origin))
+		(void)erased_level_write(data, c->name, (struct erased_level){ .origin = origin }, NULL);
+}
+
 static enum fail do_purge(struct purge_check *c, struct failure *why)
 {
 	size_t n_kept = 0;
@@ -330,6 +355,7 @@ static enum fail do_purge(struct purge_check *c, struct failure *why)
 		f = c->purging->node.erase_transient(c->purging->node.ctx, why);
 	if (f != FAIL_NONE)
 		return f;
+	note_erased(c);
 	if (n_kept > 0)
 		log_kept(c);
 	log_purge(c, "purged", "the mail is gone from this node's mailboxes, history and files");
@@ -386,14 +412,19 @@ static bool is_retired(const struct purge_check *c)
 	return is;
 }
 
-/* True if it is, and this node could return mail that reaches it. */
-static bool guards_retired(const struct purge_check *c)
+static bool is_limited(const struct purge_check *c)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
-	const bool is_limited = directory_is_limited(d, own_id(c->purging));
+	const bool is = directory_is_limited(d, own_id(c->purging));
 
 	directory_unref(&d);
-	return !is_limited && is_retired(c);
+	return is;
+}
+
+/* True if the account is retired, and this node could return mail that reaches it. */
+static bool guards_retired(const struct purge_check *c)
+{
+	return !is_limited(c) && is_retired(c);
 }
 
 /* Returns how many of the listed messages and pieces the store has. */
@@ -413,8 +444,21 @@ static bool has_any(const struct purge_check *c)
 	return c->purge.n_blobs == 0 || c->purge.unlisted || count_stored(c) > 0;
 }
 
+/* The purge of a whole account needs no level, since its record stays. */
+static enum fail raise_level(struct purge_check *c, struct failure *why)
+{
+	const struct purge_level level = { record_origin(c->record), c->purge.created };
+	struct node_host *host = c->purging->node.host;
+	unsigned unused;
+
+	if (c->purge.n_blobs == 0 || !stamp_is_newer(level.origin, c->level.origin) || is_limited(c))
+		return FAIL_NONE;
+	c->level = level;
+	return host->change_home(host, c->name, purge_level_op(level), &unused, why);
+}
+
 /* Completes a purge that all nodes have done.  That is logged only when the copies that arrived meanwhile are gone. */
-static enum fail end_purge(const struct purge_check *c, struct failure *why)
+static enum fail end_purge(struct purge_check *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
 	struct open_purge *was_open = find_open(c);
@@ -428,6 +472,8 @@ static enum fail end_purge(const struct purge_check *c, struct failure *why)
 	else if (!u->looked) /* a copy may have arrived, been summarized and been collected meanwhile */
 		f = forget_derived(c, why);
 	u->n_left += n_kept;
+	if (f == FAIL_NONE)
+		f = raise_level(c, why);
 	if (f == FAIL_NONE && was_open) {
 		HASH_DEL(u->open, was_open);
 		mem_free(was_open);
@@ -441,6 +487,49 @@ static enum fail end_purge(const struct purge_check *c, struct failure *why)
 	if (!guards_retired(c))
 		return FAIL_NONE;
 	return change_home(c, op_create_record(PURGES_TABLE, c->purge.name, VIEW("+" ENDED_KEY " yes\n")), why);
+}
+
+/* Purges that have ended. ------------------------------------------------------------------------------------------ */
+
+/* `has_old_files`: they are from before the purge, so the trace may have entries of its messages. */
+static enum fail erase_history(const struct purge_check *c, bool has_old_files, struct failure *why)
+{
+	const struct purging_node *node = &c->purging->node;
+	const struct msgtrace_erasure traced = { .user = c->name, .until_ms = (c->level.created + 1) * 1000 };
+	const struct objstore_erasure what = {
+		.ref = c->ref, .author = c->name, .past = true, .needs_past = retains_states
+	};
+	enum fail f = erase_objects(c, &what, &(size_t){ 0 }, why);
+
+	if (f == FAIL_NONE)
+		f = node->forget_derived(node->ctx, NULL, 0, why);
+	if (f == FAIL_NONE && has_old_files)
+		f = msgtrace_erase(node->host->msgtrace, &traced, why);
+	return f == FAIL_NONE ? node->erase_transient(node->ctx, why) : f;
+}
+
+static enum fail repeat_missed_purges(const struct purge_check *c, struct failure *why)
+{
+	const char *data = c->purging->node.host->data;
+	struct erased_level erased = erased_level_read(data, c->name);
+	const bool has_old_files = stamp_is_newer(c->level.origin, erased.origin);
+	const bool is_due = has_old_files || erased.has_merged_older;
+	const struct purged_user *u = c->user;
+	enum fail f;
+
+	if (!is_due && !(u->predates_level && u->may_be_back))
+		return FAIL_NONE;
+	if (!is_due) /* so that the duty survives a crash */
+		(void)erased_level_write(data, c->name,
+					 (struct erased_level){ erased.origin, .has_merged_older = true }, NULL);
+	f = erase_history(c, has_old_files, why);
+	erased = (struct erased_level){ .origin = has_old_files ? c->level.origin : erased.origin };
+	if (f == FAIL_NONE)
+		f = erased_level_write(data, c->name, erased, why);
+	if (f == FAIL_NONE)
+		log_say(LOG_INFO, "purge-repeated", "user", u->name, "meaning",
+			"this node or a peer may have missed a purge, so the account's history was erased here", NULL);
+	return f;
 }
 
 /* Servers that do not hold the user. ------------------------------------------------------------------------------- */
@@ -579,6 +668,10 @@ static void look_at_home(struct purge_check *c, struct outcome *o)
 	o->fail = home_load(&s, &c->commit, &h, &o->why);
 	if (o->fail == FAIL_NONE)
 		o->fail = home_read_table(h, &s, PURGES_TABLE, &all, &o->why);
+	if (o->fail == FAIL_NONE)
+		c->level = home_purge_level(h);
+	if (c->level.origin.clock > 0)
+		o->fail = repeat_missed_purges(c, &o->why);
 	o->any = o->fail != FAIL_NONE;
 	c->modseq = h ? home_modseq(h) : 0;
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
@@ -666,7 +759,7 @@ static void user_destroy(struct purged_user *u)
 	mem_free(u);
 }
 
-static bool take_returned(struct purging *p, struct view name)
+static bool take_returned(struct purging *p, struct purged_user *u, struct view name)
 {
 	struct returned_to *found;
 	bool is_found;
@@ -677,6 +770,7 @@ static bool take_returned(struct purging *p, struct view name)
 	if (found)
 		HASH_DEL(p->returned, found);
 	pthread_mutex_unlock(&p->lock);
+	u->predates_level |= found && found->predates_level;
 	mem_free(found);
 	return is_found;
 }
@@ -684,7 +778,7 @@ static bool take_returned(struct purging *p, struct view name)
 /* Makes the final check due again after a slow peer's state, and once more when its messages have been fetched. */
 static void note_returned(struct purging *p, struct purged_user *u, struct view name)
 {
-	const bool has_returned = take_returned(p, name);
+	const bool has_returned = take_returned(p, u, name);
 	const bool is_fetching = (has_returned || u->fetch_ms) && peers_is_partial(p->node.host->store, name);
 
 	u->may_be_back |= has_returned || (u->fetch_ms && !is_fetching);
@@ -710,6 +804,7 @@ static int64_t look(void *ctx, struct view name, void **own)
 	u->retry_ms = 0;
 	u->looked = o.ended && !o.open;
 	u->may_be_back = false;
+	u->predates_level &= u->fetch_ms > 0;
 	u->ask_ms = o.is_asking ? erasure_query_backoff_ms(u->ask_ms) : 0;
 	if (o.is_asking)
 		return clock_steady_ms(p->node.host->clock) + u->ask_ms;
@@ -743,17 +838,33 @@ struct purging *purging_start(const struct purging_node *node)
 	return p;
 }
 
-void purging_look(struct purging *p, struct view user, bool may_be_back)
+/* The caller has the lock. */
+static struct returned_to *add_returned(struct purging *p, struct view user)
 {
 	struct returned_to *r;
 
-	pthread_mutex_lock(&p->lock);
 	HASH_FIND(hh, p->returned, user.at, user.len, r);
-	if (may_be_back && !r) {
-		r = mem_zalloc(sizeof(*r) + user.len);
-		memcpy(r->name, user.at, user.len);
-		HASH_ADD_KEYPTR(hh, p->returned, r->name, user.len, r);
-	}
+	if (r)
+		return r;
+	r = mem_zalloc(sizeof(*r) + user.len);
+	memcpy(r->name, user.at, user.len);
+	HASH_ADD_KEYPTR(hh, p->returned, r->name, user.len, r);
+	return r;
+}
+
+void purging_look(struct purging *p, struct view user, bool may_be_back)
+{
+	pthread_mutex_lock(&p->lock);
+	if (may_be_back)
+		(void)add_returned(p, user);
+	pthread_mutex_unlock(&p->lock);
+	watch_user(p->watch, user);
+}
+
+void purging_repeat(struct purging *p, struct view user)
+{
+	pthread_mutex_lock(&p->lock);
+	add_returned(p, user)->predates_level = true;
 	pthread_mutex_unlock(&p->lock);
 	watch_user(p->watch, user);
 }

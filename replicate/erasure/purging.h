@@ -38,6 +38,8 @@ struct purging *purging_start(const struct purging_node *node);
 /* Schedules a check of an account that has purges and has changed.  `may_be_back`: a peer's state may have brought
  * purged mail (replicate/keeper_purges.h).  Does not block. */
 void purging_look(struct purging *p, struct view user, bool may_be_back);
+/* Schedules an erasure of the account's history, which may have mail of a purge that has ended.  Does not block. */
+void purging_repeat(struct purging *p, struct view user);
 /* Schedules a check of all such accounts, after a directory change.  Does not block. */
 void purging_look_at_all(struct purging *p);
 /* Tells why a purge has been failing for five minutes or more; FAIL_NONE if none has.  Does not block. */
