@@ -59,10 +59,6 @@ int command_doubt(struct command_ctx *ctx, const char *fmt, ...) __attribute__((
 int command_failed(struct command_ctx *ctx, const struct failure *why);
 /* The same, but returns COMMAND_USAGE if the words made no sense (FAIL_REFUSED). */
 int command_refused(struct command_ctx *ctx, const struct failure *why);
-/* Whether the node has another lane, should the one that it works with be lost.  FAIL_REFUSED: none; `why` has only the
- * fix, and COMMAND_NO_LANE says what is wrong. */
-FAIL_CHECK enum fail command_check_lane(struct node_host *host, struct directory *d, struct failure *why);
-#define COMMAND_NO_LANE "this data directory is a copy, and this node has no unused UID range for changes"
 /* Puts it out, a member a line; consumes the reference. */
 int command_json(struct command_ctx *ctx, json_t *json);
 

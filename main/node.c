@@ -17,6 +17,7 @@
 #include "helper/spawner.h"
 #include "lib/base/progname.h"
 #include "lib/base/log.h"
+#include "mailbox/renew_all.h"
 #include "main/subsystems.h"
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/place.h"
@@ -235,6 +236,32 @@ static enum fail load_certificate(const struct conf *conf, struct tls_context **
 	return tls_context_load(conf->tls_certificate, conf->tls_key, out, why);
 }
 
+/* A copy without other members relies on the floor of UIDs alone.  Where that cannot help, it skips UIDs. */
+static void skip_unprotected_uids(struct node *n, const char *data)
+{
+	const struct renewal by = { .time = clock_unix_s(n->clock),
+				    .lane = directory_lane(n->directory, identity_id(n->identity)),
+				    .node = view_str(n->name),
+				    .skips = true };
+	struct renewed count = { 0 };
+	struct log_line line;
+	struct failure why;
+	bool is_renewed = false;
+	enum fail f = place_is_renewed(data, &is_renewed, &why);
+
+	if (f == FAIL_NONE && !is_renewed)
+		f = renew_all(n->store, n->directory, &by, &count, &why);
+	if (f != FAIL_NONE)
+		log_say(LOG_ERROR, "uids-not-skipped", "error", why.text, "remedy",
+			"stop the node, and run: posthorn restored", NULL);
+	if (count.users == 0)
+		return;
+	log_begin(&line, LOG_WARN, "uids-skipped");
+	log_number(&line, "users", count.users);
+	log_text(&line, "meaning", "the data directory is a copy, and the clock does not rule out that UIDs are reused");
+	log_end(&line);
+}
+
 static enum fail begin(struct serving *s, struct conf *conf, struct failure *why)
 {
 	struct node *n = &s->node;
@@ -276,6 +303,8 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 		f = directory_check_own(n->directory, identity_id(n->identity), why);
 	if (f == FAIL_NONE)
 		f = place_has_moved(conf->data, &s->moved, why);
+	if (f == FAIL_NONE && s->moved && directory_members(n->directory) <= 1)
+		skip_unprotected_uids(n, conf->data);
 	if (f == FAIL_NONE)
 		f = control_listen(conf->data, &s->control_fd, why);
 	return f;

@@ -113,6 +113,17 @@ struct store_run objstore_run(struct objstore *s)
 	return run;
 }
 
+int64_t objstore_clock_lag_s(struct objstore *s)
+{
+	int64_t lag_ms;
+
+	pthread_mutex_lock(&s->run.lock);
+	follow_clock(s);
+	lag_ms = s->run.time.lag_ms;
+	pthread_mutex_unlock(&s->run.lock);
+	return lag_ms / 1000;
+}
+
 void objstore_continue_run(struct objstore *s)
 {
 	struct run_state *r = &s->run;

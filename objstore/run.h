@@ -24,6 +24,8 @@ struct store_run {
 };
 
 struct store_run objstore_run(struct objstore *s);
+/* Returns how far the hardware clock shows the wall clock to be behind.  A restart forgets that. */
+int64_t objstore_clock_lag_s(struct objstore *s);
 /* Gives the run a new id, and keeps its began_ms. */
 void objstore_continue_run(struct objstore *s);
 

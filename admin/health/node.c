@@ -96,11 +96,7 @@ static void check_copy(struct health *h)
 			   "check the disk, and the owner of the files in %s", data);
 		return;
 	}
-	if (!copy || directory_count(h->directory, DIRECTORY_NODES) <= 1)
-		return;
-	if (command_check_lane(h->host, h->directory, &why) != FAIL_NONE)
-		health_fix(h, health_report(h, HEALTH_DATA_COPIED, VIEW_NONE, COMMAND_NO_LANE), "%s", why.text);
-	else if (h->status.running)
+	if (copy && h->status.running && directory_count(h->directory, DIRECTORY_NODES) > 1)
 		health_fix(h,
 			   health_report(h, HEALTH_DATA_COPIED, VIEW_NONE,
 					 "this data directory is a copy, and this node is about to switch to a new "
@@ -203,6 +199,19 @@ static void check_hold_disk(struct health *h)
 			   "raise hold { disk }, and reload the node: folders, headers and the search index need more");
 	else
 		health_fix(h, f, "no message bodies could be dropped: %s", use->why.text);
+}
+
+static void check_clock_lag(struct health *h)
+{
+	const int64_t lag_s = objstore_clock_lag_s(h->host->store);
+
+	if (lag_s > PEER_CLOCK_S)
+		health_fix(h,
+			   health_report(
+				   h, HEALTH_CLOCK_BEHIND, VIEW_NONE,
+				   "the clock is %s behind the hardware clock, as after a virtual machine is resumed",
+				   units_duration(lag_s).s),
+			   "set it before the node is restarted, or UIDs may be reused: timedatectl set-ntp true");
 }
 
 static void check_clock(struct health *h)
@@ -605,6 +614,7 @@ void health_check_node(struct health *h)
 	check_audit(h);
 	if (h->host->trust)
 		check_clock(h);
+	check_clock_lag(h);
 	check_other_runs(h);
 	check_retained(h);
 	check_declined_keys(h);
