@@ -49,7 +49,6 @@ void keeper_drop_state(struct keeper *k)
 {
 	keeper_end_hold(k);
 	keeper_forget_peers(k);
-	keeper_forget_unheard(k);
 	threader_destroy(&k->threader);
 	replica_destroy(&k->replica);
 	k->whole_from = 0;

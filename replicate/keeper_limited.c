@@ -97,8 +97,7 @@ static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full
 
 	if (!k->env->awaits_lane(k->env, t->slot, lane, from_full))
 		return false;
-	if (k->env->limited || misses_server(t) ||
-	    !(is_stray || k->env->awaits_lane(k->env, t->slot, lane, true)))
+	if (k->env->limited || misses_server(t) || !(is_stray || k->env->awaits_lane(k->env, t->slot, lane, true)))
 		return true;
 	if (has_heard_all(t) && (is_stray || is_level_with_servers(t)))
 		return false;
@@ -285,6 +284,7 @@ struct safeguard keeper_safeguard(struct taking *t, struct home *after)
 				   !env->user(env, view_str(k->user), &unused),
 		.theirs = t->theirs,
 		.n_readable = t->n_objects,
+		.lists_all_drops = verdicts_are_all_logged(),
 		.awaits_server = awaits_server,
 		.ctx = t,
 	};
@@ -295,19 +295,20 @@ static enum fail safeguard(struct taking *t, struct home *after, const struct oi
 {
 	struct keeper *k = t->keeper;
 	struct safeguard by = keeper_safeguard(t, after);
-	struct safeguard_report report;
+	struct safeguard_report report = { 0 };
 	enum fail f;
 
 	by.unproven = unproven;
 	f = home_safeguard(k->tip, after, &by, t->source, amended, t->change, &report, why);
-	if (f != FAIL_NONE || !*amended)
-		return f;
-	f = check_may_amend(t, &report, why);
-	if (f == FAIL_NONE)
-		report_amended(k, &report);
-	else
+	if (f == FAIL_NONE && *amended)
+		f = check_may_amend(t, &report, why);
+	if (f != FAIL_NONE)
 		home_unref(amended);
-	mem_free(report.dropped.at);
+	else
+		verdicts_log(&report.verdicts, k->user);
+	if (*amended)
+		report_amended(k, &report);
+	safeguard_report_finish(&report);
 	return f;
 }
 

@@ -166,8 +166,6 @@ struct keeper {
 	uint64_t whole_from;               /* … and none does from that position of the trail on */
 	struct lane_set *reachable;        /* as it was when mailboxes with pending messages were looked at */
 	bool to_settle;                    /* tip has pending messages that were not looked at since it moved */
-	struct op **unheard;               /* our own that a peer takes for others of the same stamps: keeper_bring_again */
-	unsigned n_unheard;
 	struct home *settled;              /* the state in which all was looked at; NULL: none */
 	int64_t waits_since;               /* steady: since when a writer that can be reached owes us UIDs; 0: not */
 	int64_t extended_ms;               /* steady: the latest `extended_ms` of any flight */
@@ -401,9 +399,6 @@ FAIL_CHECK enum fail keeper_go_to(struct taking *t, struct failure *why);
 
 /* keeper_rollback.c: looks in their state for changes of our lanes that ours lacks.  FAIL_REFUSED: a limited peer is not believed. */
 FAIL_CHECK enum fail keeper_check_rollback(struct taking *t, struct failure *why);
-/* Once their state is taken in: delivers again what that has dropped of k->unheard. */
-void keeper_bring_again(struct taking *t);
-void keeper_forget_unheard(struct keeper *k);
 /* Applies (G6) of mailbox/safeguard/safeguard.h to `after`.  Otherwise as keeper_check_limited, but *amended is NULL at first. */
 FAIL_CHECK enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended,
 					    struct failure *why);

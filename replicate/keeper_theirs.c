@@ -221,10 +221,7 @@ enum fail keeper_go_to(struct taking *t, struct failure *why)
 		f = join(t, false, why);
 	else
 		f = is_behind ? take_newer(t, t->theirs, k->tip, why) : take_newer(t, k->tip, t->theirs, why);
-	if (f == FAIL_NONE) {
+	if (f == FAIL_NONE)
 		k->missed = false;
-		keeper_bring_again(t);
-		keeper_forget_unheard(k);
-	}
 	return f;
 }

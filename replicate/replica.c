@@ -53,7 +53,6 @@ struct replica {
 	unsigned n;
 	uint64_t first, durable;
 	uint64_t with_home; /* entries before it have none any more */
-	uint64_t told;      /* the greatest `told_us` that ever was: what a peer has told is not ours alone, though it has gone */
 	size_t octets, octets_max;
 	struct follow *follows; /* by slot */
 	unsigned n_follows;
@@ -308,7 +307,6 @@ void replica_cut(struct replica *r)
 		if (r->owed[i].position <= r->durable)
 			r->owed[owed++] = r->owed[i];
 	r->n_owed = owed;
-	r->told = r->told < r->durable ? r->told : r->durable;
 }
 
 struct home *replica_state(const struct replica *r, const struct oid *commit)
@@ -567,7 +565,6 @@ bool replica_heard(struct replica *r, unsigned slot, const struct oid *commit)
 	}
 	stand(f, at, beside);
 	f->told_us = f->has;
-	r->told = r->told > f->told_us ? r->told : f->told_us;
 	go_on(r, f);
 	return true;
 }
@@ -731,15 +728,6 @@ void replica_tell_others(struct replica *r)
 		m->slots = slots & ~(UINT64_C(1) << f->slot);
 		r->host->send(r->host, f->slot, m);
 	}
-}
-
-/* An ACK does not count: one who takes our ops for others of the same stamps, as this node was set back, has "seen" them, and
- * dropped what they bring.  What it tells of its own state shows that. */
-void replica_each_unheard(const struct replica *r, void (*each)(void *ctx, struct op *op), void *ctx)
-{
-	for (unsigned i = 0; i < r->n; i++)
-		if (r->trail[i].step.op && r->first + i > r->told)
-			each(ctx, r->trail[i].step.op);
 }
 
 bool replica_has(const struct replica *r, unsigned slot, uint64_t position)

@@ -1,4 +1,4 @@
-/* replicate/step_bodies.c - turns the messages of an op into references, and back (step_bodies.h). */
+/* replicate/step_bodies.c - turns the messages of an op into references (step_bodies.h). */
 #include "replicate/step_bodies.h"
 
 #include <assert.h>
@@ -62,7 +62,7 @@ bool step_is_extended(const struct op *op)
 	return op->places || has_references(op);
 }
 
-void step_add_message(struct op *op, const struct op_message *m)
+static void add_message(struct op *op, const struct op_message *m)
 {
 	op_add_message(op, blob_ref(m->blob), m->date, m->flags, m->keywords, m->n_keywords);
 	op->messages[op->n_messages - 1].promised = m->promised;
@@ -87,7 +87,7 @@ static struct op *copy_op(const struct op *op)
 	if (op->places)
 		copy->places = arena_alloc(&copy->arena, op->n_messages * sizeof(copy->places[0]));
 	for (unsigned i = 0; i < op->n_messages; i++) {
-		step_add_message(copy, &op->messages[i]);
+		add_message(copy, &op->messages[i]);
 		if (op->places) {
 			copy->places[i] = op->places[i];
 			copy->places[i].name = arena_copy(&copy->arena, op->places[i].name);
@@ -119,39 +119,6 @@ struct op *step_for_trail(struct op *op)
 		if (step_is_reference(&copy->messages[i]))
 			drop_bytes(&copy->messages[i]);
 	return copy;
-}
-
-static enum fail read_message(struct op_message *m, struct source *s, struct failure *why)
-{
-	const struct oid stored = *op_message_stored(m);
-	const bool is_sealed = m->parts && !seal_key_id_is_none(&m->parts->key);
-	struct buf bytes;
-	enum fail f;
-
-	parts_unref(&m->parts);
-	if (is_sealed)
-		return parts_read(s, &stored, &m->parts, why);
-	buf_init(&bytes, OBJECT_LEN_MAX);
-	f = content_read(s, &stored, &bytes, why);
-	blob_unref(&m->blob);
-	m->blob = blob_create(buf_view(&bytes));
-	m->promised = false;
-	buf_finish(&bytes);
-	return f;
-}
-
-enum fail step_read_bodies(const struct op *op, struct source *s, struct op **out, struct failure *why)
-{
-	struct op *copy = copy_op(op);
-	enum fail f = FAIL_NONE;
-
-	for (unsigned i = 0; i < copy->n_messages && f == FAIL_NONE; i++)
-		if (copy->messages[i].promised)
-			f = read_message(&copy->messages[i], s, why);
-	if (f == FAIL_NONE)
-		*out = op_ref(copy);
-	op_unref(&copy);
-	return f;
 }
 
 void step_each_lacking(struct op *op, void (*each)(void *ctx, struct blob **body), void *ctx)

@@ -30,11 +30,6 @@ bool step_is_reference(const struct op_message *m);
 bool step_is_extended(const struct op *op);
 /* Returns a reference to the op, or to a copy of it that keeps no bytes of the messages that travel as references. */
 struct op *step_for_trail(struct op *op);
-/* The reverse: makes a copy with the bytes from `s`.  A sealed message gets only its pieces.  Fails as the source does.
- */
-enum fail step_read_bodies(const struct op *op, struct source *s, struct op **out, struct failure *why);
-/* Adds a message of another op, in the same form. */
-void step_add_message(struct op *op, const struct op_message *m);
 
 /* Calls `each` for every body that the op lacks.  It may replace the blob by one with the bytes. */
 void step_each_lacking(struct op *op, void (*each)(void *ctx, struct blob **body), void *ctx);

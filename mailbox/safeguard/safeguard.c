@@ -19,6 +19,24 @@ struct edit amending_edit(struct amending *a, const struct message *m)
 	return edit;
 }
 
+void amending_note(struct amending *a, const struct held_message *m, enum verdict_outcome outcome,
+		   enum verdict_rule rule)
+{
+	verdicts_add(&a->report.verdicts, (struct message_verdict){ .outcome = outcome,
+								    .rule = rule,
+								    .mailbox = m->container->mailbox->info.name,
+								    .uid = m->message.uid,
+								    .guid = m->message.guid,
+								    .origin = m->message.origin });
+}
+
+void safeguard_report_finish(struct safeguard_report *r)
+{
+	mem_free(r->dropped.at);
+	verdicts_finish(&r->verdicts);
+	*r = (struct safeguard_report){ 0 };
+}
+
 /* Purges. ---------------------------------------------------------------------------------------------------------- */
 
 const struct record *amending_find_record(const struct table_records *all, struct view name)
@@ -139,8 +157,10 @@ static enum fail find_suspects(struct amending *a, struct home *is, struct failu
 	for (unsigned i = 0; i < 2 && f == FAIL_NONE; i++) {
 		if (!sides[i] || sides[i] == is)
 			continue;
-		f = containers_may_lack(sides[i], is, a->source, &a->may_lack[i], why);
-		if (f == FAIL_NONE && a->by->run.id != 0)
+		a->may_lack[i] = sides[i] == a->was && a->by->lists_all_drops;
+		if (!a->may_lack[i])
+			f = containers_may_lack(sides[i], is, a->source, &a->may_lack[i], why);
+		if (f == FAIL_NONE)
 			f = amending_lacks_queued(a, sides[i], is, &a->lacks_queued[i], why);
 	}
 	return f;
@@ -156,15 +176,13 @@ static enum fail keep_mail(struct amending *a, struct failure *why)
 	struct home *const sides[2] = { a->was, a->by->theirs };
 	enum fail f = FAIL_NONE;
 
-	for (unsigned i = 0; i < 2 && has_suspects(a); i++)
-		amending_note_forks(a, sides[i]);
 	if (a->may_lack[0] && a->may_lack[1]) /* what the peer's mail proves of a lane holds for ours too */
 		f = amending_retain(a, sides[1], RETAIN_NONE, why);
 	for (unsigned i = 0; i < 2 && f == FAIL_NONE; i++) {
 		if (a->may_lack[i])
 			f = amending_retain(a, sides[i], a->by->retains_doubtful[i] ? RETAIN_DOUBTFUL : RETAIN_NONE,
 					    why);
-		if (f == FAIL_NONE && (a->lacks_queued[i] || (a->reused.n > 0 && a->is_trusted && a->by->run.id != 0)))
+		if (f == FAIL_NONE && (a->lacks_queued[i] || (a->forked.n > 0 && a->is_trusted)))
 			f = amending_return_queued(a, sides[i], why);
 	}
 	if (f == FAIL_NONE && !a->is_trusted)
@@ -215,10 +233,10 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 		*amended = is_amended ? home_ref(a->next) : NULL;
 		*report = a->report;
 	} else {
-		mem_free(a->report.dropped.at);
+		safeguard_report_finish(&a->report);
 	}
 	home_unref(&a->next);
-	lanes_finish(&a->reused);
+	lanes_finish(&a->forked);
 	oid_set_finish(&a->purged);
 	arena_finish(&a->arena);
 	return f;

@@ -7,20 +7,20 @@
  * (G1) A message that leaves the account is retained as deleted mail, with a deletion time of about now.  So is
  *      one that has got another sealed form, which a server cannot verify.
  * (G2) Deleted mail stays until the server's retention has passed, and its deletion time does not decrease.
- * (G3) No purge is added, and none is changed.
+ * (G3) No purge is added, and none is changed.  Nor is the purge level.
  * (G4) No message is added whose body the node has neither sent nor may name.
  * (G5) The keys of a sealed account stay as they are, except for the slots of browser sessions.  New slots of recovery
  *      keys are added too, as retired unless that recovery key is in use here.
  *
  * For any peer, since it or this node may have been rolled back in a way that the runs do not show:
  *
- * (G6) A message of either side that leaves the account without an entry of deleted mail returns to its mailbox, if
- *      the other side shows that it never had the message.  If that is in doubt, and the message is so recent that such
- *      an entry cannot have expired, it is retained as deleted now.  Where its origin has a run of its own, the other
- *      side is believed if its mailbox says that entries are lacking since then.  But once a rollback is proved that
- *      the runs cannot place, all such messages of its lane return that are newer than any that both sides have.
- * (G7) From format 6 on, queued mail returns if its record vanishes before the time in its line `until`, or after
- *      such a rollback.  Its record in TRANSIENT_TABLE returns with it.
+ * (G6) A message of either side that leaves the account without a trace returns to its mailbox only on proof: the other
+ *      side shows that it never had the message; or it shows that of another message of the lane, and this one is newer
+ *      than all that both sides have.  Without proof, the message is retained as deleted now, if it is so recent that
+ *      its trace cannot have expired.  Absence alone is no sign of a rollback: a folder that is deleted where no
+ * deleted mail is kept leaves no trace either. (G7) Queued mail returns if its record vanishes before the time in its
+ * line `until`, or if its lane has forked.  That is also proved if the peer has more of this node's run than this node,
+ * as after a snapshot with memory.  Its record in TRANSIENT_TABLE returns with it.
  *
  * For a limited peer, if the user has left (leaver.h):
  *
@@ -32,6 +32,7 @@
 #define MAILBOX_SAFEGUARD_SAFEGUARD_H
 
 #include "mailbox/run_start.h"
+#include "mailbox/safeguard/verdicts.h"
 #include "mailbox/thin/orphans.h"
 #include "objstore/oid_set.h"
 
@@ -55,13 +56,13 @@ struct safeguard {
 	bool is_limited;                   /* this node is */
 	bool user_is_removed;              /* so a purge of all mail applies */
 	const struct oid_set *unproven;    /* stored forms that (G4) forbids; may be NULL */
-	const struct oid_set *spared;      /* doubtful messages that (G6) leaves to the caller; may be NULL */
-	struct lanes rolled_back; /* this node's lanes of which the peer has changes that `was` lacks; borrowed */
-	struct home *theirs;      /* the peer's own state, for (G6) */
+	struct lanes resumed; /* this node's lanes in which the peer has more of this node's own run (G7); borrowed */
+	struct home *theirs;  /* the peer's own state, for (G6) */
 	bool retains_doubtful[2]; /* (G6) may make deleted mail of this node's messages, and of the peer's */
 	struct oid earlier[2];    /* states that this node has had or merged before `theirs`; zeros: none */
 	enum peer_bodies bodies;  /* of `theirs` */
 	size_t n_readable;        /* the first objects of the change, which the source reads */
+	bool lists_all_drops;     /* also those with a trace, which costs a full comparison */
 	/* True if changes of this lane may still come from a server. */
 	bool (*awaits_server)(void *ctx, uint32_t lane);
 	void *ctx;
@@ -76,13 +77,17 @@ struct safeguard_report {
 	unsigned purges;        /* (G3) */
 	unsigned seal_changes;  /* records (G5) */
 	unsigned undone;        /* messages and settings (G8) */
-	struct orphans dropped; /* (G4); the caller frees it.  Its names live as long as `is` */
+	struct orphans dropped; /* (G4); its names live as long as `is` */
+	struct verdicts verdicts; /* drops only of this node's messages: the peer logs its own */
 };
 
+void safeguard_report_finish(struct safeguard_report *r);
+
 /* Checks `is`, which is to follow `was`.  *amended is NULL if it may as it is.  Otherwise it is a reference to the
- * state that must be committed instead, whose objects are added to `c`.  Costs what differs; with unproven bodies, it
- * reads all trees.  On failure, `c` has objects that nothing names. FAIL_LATER: it has a purge that a server may have
- * begun; wait for that server.  FAIL_REFUSED: no honest node makes such a state.  Also fails as the source does. */
+ * state that must be committed instead, whose objects are added to `c`.  `report` is zeroed before, and finished
+ * afterwards.  Costs what differs; with unproven bodies, it reads all trees.  On failure, `c` has objects that nothing
+ * names. FAIL_LATER: it has a purge that a server may have begun; wait for that server.  FAIL_REFUSED: no honest node
+ * makes such a state.  Also fails as the source does. */
 enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
 			 struct home **amended, struct change *c, struct safeguard_report *report, struct failure *why);
 /* The same with (G6) and (G7) alone.  Costs what `is` has changed or removed, unless it lacks a message. */

@@ -26,6 +26,12 @@ static void note_dropped(struct dropping *d, const struct message *m)
 
 	if (d->a->all_purged || oid_set_find(&d->a->purged, &m->blob))
 		return; /* it is not lost, and no other node need be asked for it */
+	verdicts_add(&d->a->report.verdicts, (struct message_verdict){ .outcome = VERDICT_DROPPED,
+								       .rule = RULE_NO_BODY,
+								       .mailbox = d->shown_in,
+								       .uid = m->uid,
+								       .guid = m->guid,
+								       .origin = m->origin });
 	if ((all->n & (all->n - 1)) == 0)
 		all->at = mem_grow(all->at, all->n ? 2 * all->n : 1, sizeof(all->at[0]));
 	all->at[all->n++] = (struct orphan){ m->blob, *message_stored(m), m->deleted.clock ? VIEW_NONE : d->shown_in,

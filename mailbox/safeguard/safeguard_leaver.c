@@ -139,6 +139,7 @@ static enum fail return_deleted(struct amending *a, struct held_messages message
 	for (size_t i = 0; gone && i < messages[0].n; i++) {
 		if (!must_return(a, &gone[i], &messages[1]))
 			continue;
+		amending_note(a, &gone[i], VERDICT_RETURNED, RULE_USER_LEFT);
 		gone[n] = gone[i];
 		gone[n].message.guid = guid_derive(&gone[i].message.guid, 1);
 		n++;

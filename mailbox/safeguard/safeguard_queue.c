@@ -3,7 +3,7 @@
  *
  * An entry that was sent or canceled stays as a record without its message, up to the time in its line `until`.  So an
  * entry that vanishes whole before that time was dropped by a merge, which took its stamp for that of another change.
- * Any other entry returns only if its stamp is in doubt: to send it twice is then the lesser harm. */
+ * Any other entry returns only if its lane has forked: to send it twice is then the lesser harm. */
 #include "lib/base/limits.h"
 #include "mailbox/safeguard/safeguard_state.h"
 
@@ -47,6 +47,11 @@ static bool is_unexpired(const struct amending *a, const struct home *is, const 
 	       (int64_t)until_s - TOLERANCE_MAX_S > now_s;
 }
 
+static bool has_forked(const struct amending *a, const struct home *side, uint32_t lane)
+{
+	return lanes_get(&a->forked, lane) || (side == a->was && lanes_get(&a->by->resumed, lane));
+}
+
 static enum fail check_lost(const struct amending *a, struct home *side, const struct home *is, const struct record *r,
 			    bool *is_lost, struct failure *why)
 {
@@ -55,7 +60,7 @@ static enum fail check_lost(const struct amending *a, struct home *side, const s
 	enum fail f;
 
 	*is_lost = is_unsent && is_unexpired(a, is, r);
-	if (!is_unsent || *is_lost || !amending_doubts(a, side, record_origin(r)))
+	if (!is_unsent || *is_lost || !has_forked(a, side, record_origin(r).lane))
 		return FAIL_NONE;
 	f = containers_common_past(side, amending_other_side(a, side), a->source, &common, why);
 	*is_lost = !stamp_is_seen(&common, record_origin(r));
@@ -157,8 +162,17 @@ static enum fail return_entry(struct amending *a, const struct home *side, struc
 		return fail_with(why, FAIL_REFUSED, "the queue entry %.*s is too large", VIEW_FMT(lost->name));
 	f = home_copy_record(a->next, side, a->source, table, r, a->change, why);
 	record_unref(&r);
-	a->report.returned += f == FAIL_NONE;
-	return f == FAIL_NONE ? return_transient(a, side, lost, why) : f;
+	if (f != FAIL_NONE)
+		return f;
+	a->report.returned++;
+	verdicts_add(
+		&a->report.verdicts,
+		(struct message_verdict){ .outcome = VERDICT_RETURNED,
+					  .rule = is_unexpired(a, a->next, lost) ? RULE_NOT_SENT : RULE_LANE_FORKED,
+					  .mailbox = lost->name,
+					  .is_queued = true,
+					  .origin = record_origin(lost) });
+	return return_transient(a, side, lost, why);
 }
 
 enum fail amending_return_queued(struct amending *a, struct home *side, struct failure *why)

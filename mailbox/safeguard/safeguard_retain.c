@@ -143,6 +143,7 @@ static void find_missing(struct retaining *r)
 		    oid_set_find(&r->a->purged, &was->message.blob))
 			continue;
 		r->a->report.revived += !is && was->deleted_time != NOT_DELETED;
+		amending_note(r->a, was, VERDICT_RETAINED, RULE_LIMITED_NODE);
 		gone->at[n++] = *was;
 	}
 	gone->n = n;
@@ -320,7 +321,7 @@ static void retaining_finish(struct retaining *r)
 }
 
 enum fail amending_compare_earlier(struct amending *a, const struct oid *commit, const struct held_messages *gone,
-				   enum testimony *said, struct failure *why)
+				   enum verdict_rule *rules, struct failure *why)
 {
 	struct retaining r = {
 		.a = a, .side = a->by->theirs, .rule = RETAIN_DOUBTFUL, .messages[1].has_tombstones = true
@@ -331,7 +332,7 @@ enum fail amending_compare_earlier(struct amending *a, const struct oid *commit,
 		return f;
 	f = compare(&r, why);
 	if (f == FAIL_NONE)
-		amending_dismiss_known(a, gone, said, r.messages);
+		amending_dismiss_known(a, gone, rules, r.messages);
 	retaining_finish(&r);
 	home_unref(&r.later);
 	return f;

@@ -16,16 +16,6 @@ enum retention {
 	RETAIN_ALL,      /* (G1) and (G2) */
 };
 
-/* What the other side's mailbox says about a message that it lacks. */
-enum testimony {
-	TESTIMONY_NEVER_HAD,
-	TESTIMONY_NONE,
-	TESTIMONY_DELETED,   /* it has the message as deleted mail */
-	TESTIMONY_TOMBSTONE, /* it has moved or purged the message */
-	TESTIMONY_OUTDATED,  /* it has not removed the message since format 6 began, and kept no exact record before */
-	TESTIMONY_REMOVED_SOME, /* it has removed messages without an entry since that one arrived in a run */
-};
-
 struct amending {
 	const struct safeguard *by;
 	struct home *was;
@@ -39,7 +29,7 @@ struct amending {
 	bool is_trusted;      /* only (G6) and (G7) apply */
 	bool may_lack[2];     /* (G6) must examine `was`, and the peer's state */
 	bool lacks_queued[2]; /* so must (G7) */
-	struct lanes reused;  /* whose stamps (G6) has found to be used twice */
+	struct lanes forked;  /* whose stamps (G6) has proved to be used twice */
 	struct safeguard_report report;
 };
 
@@ -52,6 +42,9 @@ static inline struct home *amending_other_side(const struct amending *a, const s
 
 /* Returns the edit that puts `m` at its UID. */
 struct edit amending_edit(struct amending *a, const struct message *m);
+/* Adds a verdict to the report. */
+void amending_note(struct amending *a, const struct held_message *m, enum verdict_outcome outcome,
+		   enum verdict_rule rule);
 /* Returns the record with this name, or NULL. */
 const struct record *amending_find_record(const struct table_records *all, struct view name);
 /* Applies the rule to what the new state lacks of `side`, which is a->was or the peer's state: safeguard_retain.c */
@@ -59,21 +52,16 @@ enum fail amending_retain(struct amending *a, struct home *side, enum retention 
 /* (G6) messages[0] are those of `side` that are gone from their places, and messages[1] what the new state has instead.
  * `others` is what the other side has instead.  Leaves in messages[0] what is to become deleted mail.
  * safeguard_untraced.c */
-enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
+enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention retention,
 				   struct held_messages messages[2], const struct held_messages *others,
 				   struct failure *why);
 /* (G6) Compares the peer's state with an earlier one of this node, for amending_dismiss_known: safeguard_retain.c */
 enum fail amending_compare_earlier(struct amending *a, const struct oid *commit, const struct held_messages *gone,
-				   enum testimony *said, struct failure *why);
+				   enum verdict_rule *rules, struct failure *why);
 /* Ends the doubt about those messages in `gone` that the earlier state had, or had a trace of: they were judged when
  * they left it.  `differing`: what the two states have instead of each other.  safeguard_untraced.c */
-void amending_dismiss_known(const struct amending *a, const struct held_messages *gone, enum testimony *said,
+void amending_dismiss_known(struct amending *a, const struct held_messages *gone, enum verdict_rule *rules,
 			    struct held_messages differing[2]);
-/* Notes as reused the lanes of which `side` has a run, and yet lacks changes from before format 6. */
-void amending_note_forks(struct amending *a, const struct home *side);
-/* True if the other side may have seen another change with this stamp of `side`: a message has proved that of its lane,
- * or this node was rolled back, and the peer knows the stamp only by a base (runs.h).  safeguard_untraced.c */
-bool amending_doubts(const struct amending *a, const struct home *side, struct stamp origin);
 /* (G7) Sets *out to true if `is` has lost queued mail of `side`; and returns it: safeguard_queue.c */
 enum fail amending_lacks_queued(const struct amending *a, struct home *side, const struct home *is, bool *out,
 				struct failure *why);

@@ -6,14 +6,15 @@
 #include <stdlib.h>
 
 #include "mailbox/presence.h"
+#include "mailbox/purges.h"
 #include "mailbox/safeguard/safeguard_state.h"
 #include "mailbox/seal/seal_progress.h"
 
 #include "lib/base/banned.h"
 
-static bool is_doubtful(enum testimony said)
+static bool is_proof(enum verdict_rule rule)
 {
-	return said == TESTIMONY_NONE || said == TESTIMONY_OUTDATED;
+	return rule >= RULE_COUNTERS && rule <= RULE_LANE_FORKED;
 }
 
 static uint64_t secret_of(const struct amending *a)
@@ -29,37 +30,95 @@ static struct oid key_of_guid(const struct guid *guid)
 	return object_id(OBJECT_BLOB, view_of(guid->at, GUID_LEN));
 }
 
-/* Leaves only the live messages in `gone` of which `entries` have neither the content nor the guid. */
-static void remove_traced(const struct amending *a, struct held_messages *gone, const struct held_messages *entries)
+/* Traces. ---------------------------------------------------------------------------------------------------------- */
+
+/* The guids and contents of a state's entries. */
+struct traces_found {
+	struct oid_set live, deleted, tombstones;
+};
+
+static struct traces_found traces_of(const struct amending *a, const struct held_messages *entries)
 {
-	struct oid_set traces;
-	size_t n = 0;
+	struct traces_found t;
 
-	oid_set_init(&traces, secret_of(a));
+	oid_set_init(&t.live, secret_of(a));
+	oid_set_init(&t.deleted, secret_of(a));
+	oid_set_init(&t.tombstones, secret_of(a));
 	for (size_t i = 0; i < entries->n; i++) {
-		const struct oid key = key_of_guid(&entries->at[i].message.guid);
+		const struct held_message *e = &entries->at[i];
+		const struct oid key = key_of_guid(&e->message.guid);
+		struct oid_set *removed = e->message.size > 0 ? &t.deleted : &t.tombstones;
+		struct oid_set *set = e->deleted_time == NOT_DELETED ? &t.live : removed;
 
-		(void)oid_set_add(&traces, &key, NULL);
-		(void)oid_set_add(&traces, &entries->at[i].message.blob, NULL);
+		(void)oid_set_add(set, &key, NULL);
+		(void)oid_set_add(set, &e->message.blob, NULL);
 	}
-	for (size_t i = 0; i < gone->n; i++) {
-		const struct message *m = &gone->at[i].message;
-		const struct oid key = key_of_guid(&m->guid);
-
-		if (gone->at[i].deleted_time == NOT_DELETED && !oid_set_find(&traces, &key) &&
-		    !oid_set_find(&traces, &m->blob) && !oid_set_find(&a->purged, &m->blob))
-			gone->at[n++] = gone->at[i];
-	}
-	gone->n = n;
-	oid_set_finish(&traces);
+	return t;
 }
 
-void amending_dismiss_known(const struct amending *a, const struct held_messages *gone, enum testimony *said,
+static void traces_finish(struct traces_found *t)
+{
+	oid_set_finish(&t->live);
+	oid_set_finish(&t->deleted);
+	oid_set_finish(&t->tombstones);
+}
+
+static bool has_message(const struct oid_set *set, const struct message *m)
+{
+	const struct oid key = key_of_guid(&m->guid);
+
+	return oid_set_find(set, &key) || oid_set_find(set, &m->blob);
+}
+
+/* Returns the rule that accounts for the removal of the message, or RULE_NO_TRACE. */
+static enum verdict_rule find_removal(const struct amending *a, const struct traces_found *t, const struct message *m)
+{
+	if (oid_set_find(&a->purged, &m->blob))
+		return RULE_PURGED;
+	if (has_message(&t->deleted, m))
+		return RULE_DELETED;
+	return has_message(&t->tombstones, m) ? RULE_TOMBSTONE : RULE_NO_TRACE;
+}
+
+/* A limited peer's removals are judged by (G1) afterwards, which retains all that have no content left. */
+static void note_dropped(struct amending *a, const struct home *side, const struct held_message *m,
+			 enum verdict_rule rule)
+{
+	const bool is_final = a->is_trusted || a->by->keep_s == 0 || rule == RULE_DELETED || rule == RULE_PURGED;
+
+	if (side == a->was && is_final)
+		amending_note(a, m, VERDICT_DROPPED, rule);
+}
+
+/* Leaves only the live messages of `side` in `gone` of which `entries` have neither the content nor the guid. */
+static void remove_traced(struct amending *a, const struct home *side, struct held_messages *gone,
+			  const struct held_messages *entries)
+{
+	struct traces_found traces = traces_of(a, entries);
+	size_t n = 0;
+
+	for (size_t i = 0; i < gone->n; i++) {
+		const struct held_message *m = &gone->at[i];
+		enum verdict_rule rule;
+
+		if (m->deleted_time != NOT_DELETED)
+			continue;
+		rule = find_removal(a, &traces, &m->message);
+		if (rule != RULE_NO_TRACE)
+			note_dropped(a, side, m, rule);
+		else if (!has_message(&traces.live, &m->message))
+			gone->at[n++] = *m;
+	}
+	gone->n = n;
+	traces_finish(&traces);
+}
+
+void amending_dismiss_known(struct amending *a, const struct held_messages *gone, enum verdict_rule *rules,
 			    struct held_messages differing[2])
 {
 	struct oid_set unknown;
 
-	remove_traced(a, &differing[0], &differing[1]);
+	remove_traced(a, NULL, &differing[0], &differing[1]);
 	oid_set_init(&unknown, secret_of(a));
 	for (size_t i = 0; i < differing[0].n; i++) {
 		const struct oid key = key_of_guid(&differing[0].at[i].message.guid);
@@ -69,30 +128,30 @@ void amending_dismiss_known(const struct amending *a, const struct held_messages
 	for (size_t i = 0; i < gone->n; i++) {
 		const struct oid key = key_of_guid(&gone->at[i].message.guid);
 
-		if (is_doubtful(said[i]) && !oid_set_find(&unknown, &key))
-			said[i] = TESTIMONY_TOMBSTONE;
+		if (rules[i] == RULE_NO_TRACE && !oid_set_find(&unknown, &key))
+			rules[i] = RULE_JUDGED_EARLIER;
 	}
 	oid_set_finish(&unknown);
 }
 
 /* The peer's state may be outdated, and the trace of its mail have been erased since. */
-static enum fail hear_own_past(struct amending *a, const struct held_messages *gone, enum testimony *said,
-			       struct failure *why)
+static enum fail search_own_past(struct amending *a, const struct held_messages *gone, enum verdict_rule *rules,
+				 struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
 	for (unsigned state = 0; state < 2 && f == FAIL_NONE; state++) {
 		size_t i = 0;
 
-		while (i < gone->n && !is_doubtful(said[i]))
+		while (i < gone->n && rules[i] != RULE_NO_TRACE)
 			i++;
 		if (i < gone->n && !oid_is_none(&a->by->earlier[state]))
-			f = amending_compare_earlier(a, &a->by->earlier[state], gone, said, why);
+			f = amending_compare_earlier(a, &a->by->earlier[state], gone, rules, why);
 	}
 	return f == FAIL_AGAIN ? f : FAIL_NONE; /* a state that cannot be read proves nothing */
 }
 
-/* Evidence. -------------------------------------------------------------------------------------------------------- */
+/* Proof. ----------------------------------------------------------------------------------------------------------- */
 
 /* Such a mailbox lacks the deleted mail of the one that it has absorbed. */
 static bool has_absorbed(const struct home *h, const struct guid *mailbox)
@@ -156,28 +215,52 @@ static struct held_messages list_deletions(const struct held_messages *all)
 	return deletions;
 }
 
-static bool is_before_format_6(const struct home *h, uint64_t modseq)
-{
-	const struct home_line *begun = home_line(h, "format", VIEW("6"));
-
-	return !begun || modseq < modseq_of(begun->stamp);
-}
-
-/* What the counters of the other side's mailbox say.  Before format 6, the removal of a pending message raised none. */
-static enum testimony read_counters(const struct home *other, const struct mailbox *m, const struct message *lacked,
-				    bool has_run)
+/* True if the counters of the other side's mailbox rule out that it has removed the message.  Before format 6, the
+ * removal of a pending message raised none. */
+static bool counters_exclude_removal(const struct home *side, const struct mailbox *m, const struct message *lacked)
 {
 	const uint64_t untraced = deleted_mail_untraced(&m->info.deleted_mail), arrived = modseq_of(lacked->origin);
+	const bool removal_would_count = lacked->uid > 0 || came_in_run(side, lacked->origin);
 
-	if ((lacked->uid > 0 || has_run) && (m->info.highestmodseq <= arrived || (untraced > 0 && untraced < arrived)))
-		return TESTIMONY_NEVER_HAD;
-	if (!has_run && is_before_format_6(other, untraced))
-		return TESTIMONY_OUTDATED;
-	return has_run && untraced > 0 ? TESTIMONY_REMOVED_SOME : TESTIMONY_NONE;
+	return removal_would_count && (m->info.highestmodseq <= arrived || (untraced > 0 && untraced < arrived));
 }
 
-static enum fail hear(const struct amending *a, const struct home *side, const struct held_message *lacked,
-		      enum testimony *out, struct failure *why)
+/* The guids in the deleted mail of one mailbox, which is read only if its counters would prove something. */
+struct removed_guids {
+	const struct mailbox *of;
+	struct oid_set set;
+};
+
+static enum fail read_removed(const struct amending *a, struct mailbox *m, struct removed_guids *out,
+			      struct failure *why)
+{
+	struct mailbox_cursor cursor;
+	struct mailbox *deleted;
+	struct message entry;
+	enum fail f;
+
+	if (out->of == m)
+		return FAIL_NONE;
+	out->of = m;
+	oid_set_finish(&out->set);
+	oid_set_init(&out->set, secret_of(a));
+	f = mailbox_deleted(m, a->source, &deleted, why);
+	if (f == FAIL_NONE)
+		f = mailbox_load(deleted, a->source, why);
+	if (f != FAIL_NONE)
+		return f;
+	mailbox_seek_uid(deleted, 1, &cursor);
+	while ((f = mailbox_next(&cursor, a->source, &entry, NULL, why)) == FAIL_NONE) {
+		const struct oid key = key_of_guid(&entry.guid);
+
+		(void)oid_set_add(&out->set, &key, NULL);
+	}
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+/* Sets *out to the rule that proves that the other side never had the message, or to RULE_NO_TRACE. */
+static enum fail find_proof(const struct amending *a, const struct home *side, const struct held_message *lacked,
+			    struct removed_guids *removed, enum verdict_rule *out, struct failure *why)
 {
 	struct home *other = amending_other_side(a, side);
 	const struct guid *id = &lacked->container->mailbox->info.id;
@@ -186,15 +269,21 @@ static enum fail hear(const struct amending *a, const struct home *side, const s
 	struct mailbox *m;
 	enum fail f = home_find_id(other, a->source, id, &m, why);
 
-	*out = f == FAIL_NOTFOUND && home_gone(other) == 0 ? TESTIMONY_NEVER_HAD : TESTIMONY_NONE;
+	*out = f == FAIL_NOTFOUND && home_gone(other) == 0 ? RULE_NO_MAILBOX : RULE_NO_TRACE;
 	if (f == FAIL_NONE && msg->uid > 0)
 		f = check_uid(a->source, m, msg, &names_another, why);
 	if (f != FAIL_NONE)
 		return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-	*out = names_another ? TESTIMONY_NEVER_HAD : read_counters(other, m, msg, came_in_run(side, msg->origin));
-	if (!names_another && *out != TESTIMONY_REMOVED_SOME && has_absorbed(a->next, id))
-		*out = TESTIMONY_NONE;
-	return FAIL_NONE;
+	if (names_another)
+		*out = RULE_UID_REUSED;
+	if (names_another || !counters_exclude_removal(side, m, msg) || has_absorbed(a->next, id))
+		return FAIL_NONE;
+	/* Two nodes can put one guid into a mailbox, as when both merge an event.  One entry then stands for the
+	 * removal of several copies, and `side` may have that entry too. */
+	f = read_removed(a, m, removed, why);
+	if (f == FAIL_NONE && !has_message(&removed->set, msg))
+		*out = RULE_COUNTERS;
+	return f;
 }
 
 /* Returning. ------------------------------------------------------------------------------------------------------- */
@@ -259,38 +348,11 @@ static enum fail return_all(struct amending *a, const struct home *side, const s
 	return f;
 }
 
-void amending_note_forks(struct amending *a, const struct home *side)
+/* Judging. --------------------------------------------------------------------------------------------------------- */
+
+static bool is_on_forked_lane(const struct amending *a, const struct held_message *m, enum verdict_rule rule)
 {
-	struct runs *lacking = runs_lacking(home_past(side), home_past(amending_other_side(a, side)));
-
-	for (unsigned i = 0; lacking && i < lacking->n; i++) {
-		const uint32_t lane = lacking->at[i].lane;
-
-		if (lacking->at[i].id == 0 && came_in_run(side, (struct stamp){ lanes_get(&side->seen, lane), lane }))
-			lanes_set(&a->reused, lane, 1);
-	}
-	runs_unref(&lacking);
-}
-
-bool amending_doubts(const struct amending *a, const struct home *side, struct stamp origin)
-{
-	return lanes_get(&a->reused, origin.lane) ||
-	       (side == a->was && lanes_get(&a->by->rolled_back, origin.lane) && !came_in_run(a->by->theirs, origin));
-}
-
-/* True if a removal of the message from before format 6 would have left an entry, or have reached every server. */
-static bool would_know_of_removal(const struct safeguard *by, const struct home *side, const struct message *m)
-{
-	return by->run.id != 0 && is_recent(by, side, m);
-}
-
-static bool is_suspect(const struct amending *a, const struct home *side, const struct message *m, enum testimony said)
-{
-	if (said == TESTIMONY_DELETED || said == TESTIMONY_TOMBSTONE || said == TESTIMONY_NEVER_HAD)
-		return false;
-	return amending_doubts(a, side, m->origin) ||
-	       (said == TESTIMONY_OUTDATED && a->by->retains_doubtful[side != a->was] &&
-		would_know_of_removal(a->by, side, m));
+	return rule == RULE_NO_TRACE && lanes_get(&a->forked, m->message.origin.lane);
 }
 
 /* FAIL_NOTFOUND: all mail of `side` was purged, and the account may be another user's by now. */
@@ -302,29 +364,25 @@ static enum fail find_same_inbox(const struct amending *a, struct home *side, st
 	return f == FAIL_NONE ? home_find_id(a->next, a->source, &inbox->info.id, &same, why) : f;
 }
 
-/* Where the branches have parted is not known, only that it was after all that they have in common.  Of the suspects
+/* Where the branches have parted is not known, only that it was after all that they have in common.  Of the messages
  * since then, a few may have been deleted long ago; that is the lesser harm. */
-static enum fail judge_suspects(const struct amending *a, struct home *side, const struct held_messages *gone,
-				enum testimony *said, struct failure *why)
+static enum fail judge_forked(const struct amending *a, struct home *side, const struct held_messages *gone,
+			      enum verdict_rule *rules, struct failure *why)
 {
 	struct lanes common = { 0 };
 	size_t i = 0;
 	enum fail f;
 
-	while (i < gone->n && !is_suspect(a, side, &gone->at[i].message, said[i]))
+	while (i < gone->n && !is_on_forked_lane(a, &gone->at[i], rules[i]))
 		i++;
 	if (i == gone->n)
 		return FAIL_NONE;
 	f = find_same_inbox(a, side, why);
 	if (f == FAIL_NONE)
 		f = containers_common_past(side, amending_other_side(a, side), a->source, &common, why);
-	for (; i < gone->n && f == FAIL_NONE; i++) {
-		const struct message *m = &gone->at[i].message;
-
-		if (is_suspect(a, side, m, said[i]) &&
-		    (!stamp_is_seen(&common, m->origin) || is_recent(a->by, side, m)))
-			said[i] = TESTIMONY_NEVER_HAD;
-	}
+	for (; i < gone->n && f == FAIL_NONE; i++)
+		if (is_on_forked_lane(a, &gone->at[i], rules[i]) && !stamp_is_seen(&common, gone->at[i].message.origin))
+			rules[i] = RULE_LANE_FORKED;
 	lanes_finish(&common);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
@@ -353,61 +411,113 @@ static bool has_body(struct amending *a, const struct home *side, const struct m
 	return has;
 }
 
-static enum fail decide(struct amending *a, const struct home *side, enum retention rule, struct held_messages *gone,
-			const enum testimony *said, struct failure *why)
+/* Decides on a message for which *rule is the evidence, and sets *rule to the reason if that is another. */
+static enum verdict_outcome decide(struct amending *a, const struct home *side, enum retention retention,
+				   const struct held_message *lacked, enum verdict_rule *rule)
+{
+	const struct message *m = &lacked->message;
+	const bool may_retain = retention == RETAIN_DOUBTFUL;
+
+	if (*rule == RULE_DELETED) /* the merge has dropped its entry, with the mailbox */
+		return may_retain ? VERDICT_RETAINED : VERDICT_DROPPED;
+	if (is_proof(*rule) && can_supply(a, side, m))
+		return VERDICT_RETURNED;
+	if (is_proof(*rule))
+		*rule = RULE_NO_BODY;
+	if (*rule != RULE_NO_TRACE)
+		return VERDICT_DROPPED;
+	if (mailbox_name_is_collection(lacked->container->mailbox->info.name))
+		*rule = RULE_REPLACED;
+	else if (!is_recent(a->by, side, m))
+		*rule = RULE_NOT_RECENT;
+	else if (!may_retain || !has_body(a, side, m))
+		*rule = RULE_NO_BODY;
+	return *rule == RULE_NO_TRACE ? VERDICT_RETAINED : VERDICT_DROPPED;
+}
+
+/* Returns the messages that are proved lost, and leaves in `gone` those that become deleted mail. */
+static enum fail carry_out(struct amending *a, const struct home *side, enum retention retention,
+			   struct held_messages *gone, enum verdict_rule *rules, struct failure *why)
 {
 	struct held_message *returning = mem_array(gone->n, sizeof(returning[0]));
-	size_t n_returning = 0, n_doubtful = 0;
+	size_t n_returning = 0, n_retained = 0;
 	enum fail f;
 
 	for (size_t i = 0; i < gone->n; i++) {
-		const struct message *m = &gone->at[i].message;
-		const bool is_spared = a->by->spared && oid_set_find(a->by->spared, &m->blob);
+		const struct held_message m = gone->at[i];
+		const enum verdict_outcome outcome = decide(a, side, retention, &m, &rules[i]);
 
-		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, m))
-			returning[n_returning++] = gone->at[i];
-		else if (rule == RETAIN_DOUBTFUL && !is_spared &&
-			 (said[i] == TESTIMONY_DELETED ||
-			  (is_doubtful(said[i]) && is_recent(a->by, side, m) && has_body(a, side, m))))
-			gone->at[n_doubtful++] = gone->at[i];
+		if (outcome == VERDICT_DROPPED) {
+			note_dropped(a, side, &m, rules[i]);
+			continue;
+		}
+		amending_note(a, &m, outcome, rules[i]);
+		if (outcome == VERDICT_RETURNED)
+			returning[n_returning++] = m;
+		else
+			gone->at[n_retained++] = m;
 	}
-	gone->n = n_doubtful;
+	gone->n = n_retained;
 	f = return_all(a, side, returning, n_returning, why);
 	mem_free(returning);
 	return f;
 }
 
-enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
-				   struct held_messages messages[2], const struct held_messages *others,
-				   struct failure *why)
+/* A purge leaves no trace of a pending message or in a deleted mailbox, and its record expires. */
+static bool may_be_purged(const struct amending *a, const struct home *side, const struct message *m)
 {
-	struct held_messages *gone = &messages[0], deletions;
-	enum fail f = FAIL_NONE;
-	enum testimony *said;
+	const struct home *other = amending_other_side(a, side);
 
-	remove_traced(a, gone, &messages[1]);
-	if (gone->n == 0)
-		return FAIL_NONE;
-	deletions = list_deletions(others);
-	said = mem_array(gone->n, sizeof(said[0]));
+	return home_predates_purge(side, other) && stamp_is_newer(home_purge_level(other).origin, m->origin);
+}
+
+/* Sets rules[i] to what the other side's mailbox shows of each message.  `others` are that side's entries. */
+static enum fail gather_evidence(struct amending *a, const struct home *side, const struct held_messages *gone,
+				 const struct held_messages *others, enum verdict_rule *rules, struct failure *why)
+{
+	const struct held_messages deletions = list_deletions(others);
+	struct removed_guids removed = { 0 };
+	enum fail f = FAIL_NONE;
+
+	oid_set_init(&removed.set, secret_of(a));
 	for (size_t i = 0; i < gone->n && f == FAIL_NONE; i++) {
+		const struct message *m = &gone->at[i].message;
 		const struct held_message *entry =
 			bsearch(&gone->at[i], deletions.at, deletions.n, sizeof(deletions.at[0]), entry_order);
 
 		if (entry)
-			said[i] = entry->message.size > 0 ? TESTIMONY_DELETED : TESTIMONY_TOMBSTONE;
+			rules[i] = entry->message.size > 0 ? RULE_DELETED : RULE_TOMBSTONE;
 		else
-			f = hear(a, side, &gone->at[i], &said[i], why);
-		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, &gone->at[i].message))
-			lanes_set(&a->reused, gone->at[i].message.origin.lane, 1);
+			f = find_proof(a, side, &gone->at[i], &removed, &rules[i], why);
+		if (rules[i] == RULE_NO_TRACE && may_be_purged(a, side, m))
+			rules[i] = RULE_PURGED;
+		if (is_proof(rules[i]) && can_supply(a, side, m))
+			lanes_set(&a->forked, m->origin.lane, 1);
 	}
-	if (f == FAIL_NONE && side != a->was && a->by->retains_doubtful[1])
-		f = hear_own_past(a, gone, said, why);
-	if (f == FAIL_NONE)
-		f = judge_suspects(a, side, gone, said, why);
-	if (f == FAIL_NONE)
-		f = decide(a, side, rule, gone, said, why);
-	mem_free(said);
+	oid_set_finish(&removed.set);
 	mem_free(deletions.at);
+	return f;
+}
+
+enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention retention,
+				   struct held_messages messages[2], const struct held_messages *others,
+				   struct failure *why)
+{
+	struct held_messages *gone = &messages[0];
+	enum verdict_rule *rules;
+	enum fail f;
+
+	remove_traced(a, side, gone, &messages[1]);
+	if (gone->n == 0)
+		return FAIL_NONE;
+	rules = mem_array(gone->n, sizeof(rules[0]));
+	f = gather_evidence(a, side, gone, others, rules, why);
+	if (f == FAIL_NONE && side != a->was && a->by->retains_doubtful[1])
+		f = search_own_past(a, gone, rules, why);
+	if (f == FAIL_NONE)
+		f = judge_forked(a, side, gone, rules, why);
+	if (f == FAIL_NONE)
+		f = carry_out(a, side, retention, gone, rules, why);
+	mem_free(rules);
 	return f;
 }

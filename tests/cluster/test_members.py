@@ -329,10 +329,11 @@ class Members(unittest.TestCase):
         south.start()
         for user in (ADA, BOB):
             south.deliver(*(message(f"after the restore {number}") for number in range(3)), user=user)
-        self.assertNotIn("lane-lost", south.log())  # it could not know
+        self.assertNotIn("rolled-back", south.log())  # it could not know
         self.cluster.heal_now(north, south)
         self.cluster.settle([ADA, BOB], messages=18)
-        self.assertIn("lane-lost", south.log())
+        self.assertIn("rolled-back", south.log())
+        self.assertNotIn("lane-lost", south.log())  # the runs and the floor suffice
         expected = sorted(["before"] + [f"after the image {number}" for number in range(5)]
                           + [f"after the restore {number}" for number in range(3)])
         for user in (ADA, BOB):
@@ -354,6 +355,9 @@ class Members(unittest.TestCase):
         self.names_ever(laptop, seen)
         laptop.stop()
         self.restore(laptop, copy)
+        later = self.enterContext(Later())
+        later.set_wrong(-60)  # so that the floor cannot keep its UIDs apart
+        laptop.serve_env = later.env
         laptop.start()
         until("it hears that its lane is lost", lambda: "lane-lost" in laptop.log())
         laptop.stop()

@@ -67,6 +67,19 @@ class Scheduling(PlacementCase):
         self.relay.mails.clear()
         return organizer, colleague
 
+    def test_answers_at_both_nodes_at_once_raise_no_alarm_of_a_rollback(self):
+        organizer = self.pair()[0]
+        guests = [self.pair()[number % 2] for number in range(8)]
+        for uid in (f"crowd-{number}" for number in range(4)):
+            organizer.add(meeting(uid, organizer.address, *(guest.address for guest in guests)))
+            until("all are invited", lambda uid=uid: all(guest.find(uid) for guest in guests))
+            with ThreadPoolExecutor(len(guests)) as pool:
+                list(pool.map(lambda guest, uid=uid: guest.answer(uid, "ACCEPTED"), guests))
+            until("all have accepted", lambda uid=uid: organizer.text(uid).count("ACCEPTED") >= len(guests))
+        self.rest()
+        for node in (self.north, self.south):
+            self.assertNotRegex(node.log(), "mail-retained|message-(retained|returned|dropped)")
+
     def assert_all_have_both(self, organizer, colleague):
         self.rest()
         texts = [calendar_part(self.relay.mails[0][2]), *(each.text("both") for each in (*organizer, *colleague))]

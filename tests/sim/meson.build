@@ -55,7 +55,7 @@ pinned = [
 foreach pin : pinned
   test('@0@, seed @1@'.format(pin[2], pin[1]), sim, args: [pin[0], pin[1], pin[1]], suite: ['sim', 'pinned'], timeout: 300)
 endforeach
-scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
+scenarios = executable('scenarios', 'play.c', 'scenarios_safeguard.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
   'scenarios_copies.c', 'scenarios_forgotten.c', 'scenarios_placed.c', 'scenarios_rollback.c', 'scenarios_trouble.c',
   c_args: shown['all'], link_with: [sim_parts, tests_share] + sim_needs, dependencies: [cmocka, threads, crypto, xxhash, deflate, zlib])
 test('scenarios', scenarios, suite: 'sim', timeout: 300, priority: 1)

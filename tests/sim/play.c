@@ -389,7 +389,7 @@ static void play(void **state)
 
 int main(int argc, char **argv)
 {
-	static const struct scenario *const all[] = { message_scenarios, mailbox_scenarios, trouble_scenarios,
+	static const struct scenario *const all[] = { message_scenarios, mailbox_scenarios, safeguard_scenarios, trouble_scenarios,
 						      thin_scenarios, sealed_scenarios, placed_scenarios, copy_scenarios,
 						      rollback_scenarios, forgotten_scenarios };
 	struct CMUnitTest tests[128];

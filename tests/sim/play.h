@@ -23,7 +23,7 @@ struct scenario {
 };
 
 /* Each ends with one that has no name. */
-extern const struct scenario message_scenarios[], mailbox_scenarios[], trouble_scenarios[], thin_scenarios[],
+extern const struct scenario message_scenarios[], mailbox_scenarios[], safeguard_scenarios[], trouble_scenarios[], thin_scenarios[],
 	sealed_scenarios[], placed_scenarios[], copy_scenarios[], rollback_scenarios[], forgotten_scenarios[];
 
 /* Clients. --------------------------------------------------------------------------------------------------------- */

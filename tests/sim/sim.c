@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "mailbox/seal/seal_keys.h"
 #include "mailbox/state.h"
+#include "objstore/run.h"
 #include "bodies.h"
 #include "placed.h"
 #include "within.h"
@@ -430,6 +431,16 @@ static void check_grants(struct sim *sim, unsigned node)
 	}
 }
 
+static void check_no_false_alarm(struct sim *sim, const struct sim_node *n)
+{
+	bool has_reused_stamps = sim->counts.restored > 0;
+
+	for (unsigned i = 0; i < sim->n_nodes; i++)
+		has_reused_stamps |= sim->nodes[i].is_cloned;
+	if (!has_reused_stamps && objstore_other_runs(n->store).retained_s)
+		sim_broken(sim, "G1: %s reports retained mail, and no node was rolled back", n->name);
+}
+
 void sim_settle(struct sim *sim)
 {
 	int64_t end = sim->now + SETTLE_MS, rest_since = 0, give_up_at = sim->now + GIVE_UP_MS;
@@ -468,6 +479,7 @@ void sim_settle(struct sim *sim)
 		if (!sim->nodes[i].up)
 			continue;
 		sim->nodes[i].restored = false;
+		check_no_false_alarm(sim, &sim->nodes[i]);
 		check_grants(sim, i);
 		shown_check_end(sim, i);
 		bodies_check_end(&sim->nodes[i]);

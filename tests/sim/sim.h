@@ -18,7 +18,8 @@
  *   P5  what changed is newer than the HIGHESTMODSEQ that was shown, to who stays and to who goes from node to node;
  *   H1  clients see no state in which a message has lost its UID, until the hold's time is over (merge.md, C1);
  *   A1  a join opens no mailbox that was private (tests/merge/private.h);
- *   K1  an acknowledged change is on a peer's disk too, with the bytes of its mail, or there was none, or it was late.
+ *   K1  an acknowledged change is on a peer's disk too, with the bytes of its mail, or there was none, or it was late;
+ *   G1  no node reports retained mail, unless some node was rolled back or cloned.
  * With thin nodes (bodies.c, thin.c):
  *   B1  in the end, each message can be read byte for byte on every node that is not thin;
  *   B2  no body is lost because a thin node dropped it, or because a server forgot it too early;

@@ -66,7 +66,7 @@ static int teardown_mail(void **state)
 	void *box_state = c->t;
 
 	home_unref(&c->was);
-	mem_free(c->report.dropped.at);
+	safeguard_report_finish(&c->report);
 	mem_free(c);
 	return teardown(&box_state);
 }
@@ -79,7 +79,7 @@ static enum fail check(struct checking *c)
 	struct home *amended = NULL;
 	enum fail f;
 
-	c->report.retained = 0;
+	safeguard_report_finish(&c->report);
 	c->by.theirs = t->home;
 	c->by.retains_doubtful[0] = c->is_full_member;
 	f = (c->is_full_member ? home_retain_untraced : home_safeguard)(c->was, t->home, &c->by, &t->source, &amended,
@@ -480,6 +480,7 @@ static void assert_retains_of(struct checking *c, struct home *theirs, unsigned 
 	struct change *change = change_create();
 	struct home *amended;
 
+	safeguard_report_finish(&c->report);
 	c->by.theirs = theirs;
 	c->by.retains_doubtful[1] = true;
 	assert_int_equal(home_retain_untraced(t->home, t->home, &c->by, &t->source, &amended, change, &c->report, NULL),
@@ -565,22 +566,44 @@ static void a_full_member_may_lack_mail_whose_trace_can_have_expired(void **stat
 	forget_tombstones(c);
 	c->by.time += KEEP_S;
 	assert_retains(c, 0);
+	assert_int_equal(c->report.verdicts.at[0].rule, RULE_NOT_RECENT);
 }
 
-static void a_full_member_may_forget_early_what_came_in_a_run(void **state)
+static void assert_verdict(struct checking *c, size_t i, enum verdict_outcome outcome, enum verdict_rule rule)
+{
+	assert_true(i < c->report.verdicts.n);
+	assert_int_equal(c->report.verdicts.at[i].outcome, outcome);
+	assert_int_equal(c->report.verdicts.at[i].rule, rule);
+}
+
+static void absence_alone_returns_nothing_to_a_mailbox(void **state)
 {
 	struct checking *c = *state;
-	struct op *op = op_create(OP_APPEND);
 
-	op->name = INBOX;
-	op->run.id = 1;
-	op_add_message(op, blob_create(VIEW("four")), THEN, FLAG_DELETED, NULL, 0);
-	run(c, op, false);
-	server_has_it(c);
 	c->is_full_member = true;
+	c->by.run.id = 1;
 	expunge(c, true);
 	forget_tombstones(c);
-	assert_retains(c, 1); /* "one", whose origin has no run */
+	assert_retains(c, 1);
+	assert_int_equal(c->report.returned, 0);
+	assert_verdict(c, 0, VERDICT_RETAINED, RULE_NO_TRACE);
+}
+
+static void each_dropped_message_gets_a_verdict_on_demand(void **state)
+{
+	struct checking *c = *state;
+
+	c->is_full_member = true;
+	expunge(c, true);
+	assert_int_equal(flag(c->t, INBOX, 2, 2, FLAGS_ADD, FLAG_DELETED, NULL), FAIL_NONE);
+	expunge(c, false);
+	assert_retains(c, 0);
+	assert_int_equal(c->report.verdicts.n, 0);
+	c->by.lists_all_drops = true;
+	assert_retains(c, 0);
+	assert_int_equal(c->report.verdicts.n, 2);
+	assert_verdict(c, 0, VERDICT_DROPPED, RULE_DELETED);
+	assert_verdict(c, 1, VERDICT_DROPPED, RULE_TOMBSTONE);
 }
 
 /* The server keeps the newest state, and the peer goes on from `past` with the same stamps. */
@@ -628,6 +651,7 @@ static void mail_that_the_peer_never_had_returns_however_old_it_is(void **state)
 	c->by.time += 10 * KEEP_S;
 	assert_true(contradicts(c));
 	assert_returns_to_plans(c);
+	assert_verdict(c, 0, VERDICT_RETURNED, RULE_COUNTERS);
 }
 
 static void mail_whose_uid_names_another_returns_though_no_deleted_mail_is_kept(void **state)
@@ -644,6 +668,8 @@ static void mail_whose_uid_names_another_returns_though_no_deleted_mail_is_kept(
 	c->by.keep_s = 0;
 	assert_true(contradicts(c));
 	assert_returns_to_plans(c);
+	assert_verdict(c, 0, VERDICT_DROPPED, RULE_TOMBSTONE);
+	assert_verdict(c, 1, VERDICT_RETURNED, RULE_UID_REUSED);
 }
 
 static void mail_that_a_rolled_back_laptop_never_had_returns(void **state)
@@ -655,6 +681,57 @@ static void mail_that_a_rolled_back_laptop_never_had_returns(void **state)
 	roll_back_to(c, past);
 	assert_int_equal(append(c->t, PLANS, 0, NULL, "another"), FAIL_NONE);
 	assert_returns_to_plans(c);
+}
+
+static void a_limited_node_cannot_set_the_purge_level(void **state)
+{
+	struct checking *c = *state;
+
+	run(c, purge_level_op((struct purge_level){ { 1000, 0 }, THEN }), false);
+	c->awaits_server = true;
+	assert_int_equal(check(c), FAIL_LATER);
+	c->awaits_server = false;
+	assert_int_equal(check(c), FAIL_NONE);
+	assert_int_equal(c->report.purges, 1);
+	assert_int_equal(home_purge_level(c->t->home).origin.clock, 0);
+}
+
+static void mail_from_before_a_missed_purge_is_not_retained(void **state)
+{
+	struct checking *c = *state;
+
+	c->is_full_member = true;
+	delete_plans(c, false);
+	run(c, purge_level_op((struct purge_level){ { home_clock(c->t->home), 0 }, THEN }), false);
+	assert_retains(c, 0);
+	assert_verdict(c, 0, VERDICT_DROPPED, RULE_PURGED);
+}
+
+static void append_twin(struct checking *c)
+{
+	struct op *op = op_create(OP_APPEND);
+
+	op->name = PLANS;
+	op->seed = (struct guid){ { 7 } };
+	op_add_message(op, blob_create(VIEW("twin")), THEN, FLAG_DELETED, NULL, 0);
+	run(c, op, false);
+}
+
+/* The peer's state is what a merge makes if one entry is left of several copies with one guid. */
+static void an_entry_that_both_sides_have_voids_the_proof_by_counters(void **state)
+{
+	struct checking *c = *state;
+	struct home *past;
+
+	append_twin(c);
+	run(c, select_op(OP_EXPUNGE, PLANS, &(struct uid_range){ 1, 9 }), true);
+	past = home_ref(c->t->home);
+	append_twin(c);
+	roll_back_to(c, past);
+	assert_int_equal(flag(c->t, PLANS, 1, 1, FLAGS_ADD, FLAG_SEEN, NULL), FAIL_NONE);
+	c->is_full_member = true;
+	assert_retains(c, 1);
+	assert_int_equal(c->report.returned, 0);
 }
 
 static void a_real_successor_contradicts_nothing(void **state)
@@ -733,29 +810,30 @@ static void queued_mail_of_a_sealed_user_returns_as_transient(void **state)
 	table_records_finish(&listed);
 }
 
-/* Here the server has the branch after the rollback, and the peer the lost one. */
-static void a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago(void **state)
+/* "new" proves the fork.  The mailbox of "later" has lost traces since, so only the fork speaks for that message. */
+static void a_forked_lane_keeps_its_new_mail_and_not_what_was_deleted_long_ago(void **state)
 {
 	struct checking *c = *state;
 	struct home *past = home_ref(c->t->home);
 
 	assert_int_equal(append(c->t, PLANS, 0, NULL, "new"), FAIL_NONE);
+	assert_int_equal(append(c->t, INBOX, 0, NULL, "later"), FAIL_NONE);
 	change_entry(c, "0forward", "+from <>\n", "unsent");
 	roll_back_to(c, past);
-	assert_int_equal(append(c->t, PLANS, FLAG_DELETED, NULL, "another"), FAIL_NONE);
-	run(c, select_op(OP_EXPUNGE, PLANS, &(struct uid_range){ 1, 9 }), false);
+	assert_int_equal(append(c->t, PLANS, 0, NULL, "another"), FAIL_NONE);
+	assert_int_equal(append(c->t, PLANS, 0, NULL, "one more"), FAIL_NONE);
 	expunge(c, false);
 	forget_tombstones(c);
 	c->is_full_member = true;
 	c->by.run.id = 1;
 	c->by.keep_s = 0;
-	lanes_set(&c->by.rolled_back, 0, 1);
 	assert_retains(c, 0);
-	lanes_finish(&c->by.rolled_back);
-	assert_int_equal(c->report.returned, 2);
+	assert_int_equal(c->report.returned, 3);
 	assert_true(has_entry(c, "0forward"));
-	assert_true(mailbox_has_pending(box(c->t, PLANS)));
-	assert_false(mailbox_has_pending(box(c->t, INBOX)));
+	assert_int_equal(c->report.verdicts.n, 4);
+	for (const struct message_verdict *v = c->report.verdicts.at; v < c->report.verdicts.at + 4; v++)
+		if (view_equal(v->mailbox, INBOX))
+			assert_int_equal(v->rule, v->uid == 1 ? RULE_NOT_RECENT : RULE_LANE_FORKED);
 }
 
 #define CLAIM(name) cmocka_unit_test_setup_teardown(name, setup_mail, teardown_mail)
@@ -783,13 +861,17 @@ int main(void)
 		CLAIM(a_trace_counts_that_was_erased_during_the_fetch),
 		CLAIM(mail_that_has_left_this_node_before_is_not_retained),
 		CLAIM(a_removal_keeps_its_trace_whatever_the_retention),
-		CLAIM(a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago),
+		CLAIM(a_forked_lane_keeps_its_new_mail_and_not_what_was_deleted_long_ago),
 		CLAIM(queued_mail_returns_if_it_vanishes_before_its_time),
 		CLAIM(queued_mail_of_a_sealed_user_returns_as_transient),
+		CLAIM(an_entry_that_both_sides_have_voids_the_proof_by_counters),
+		CLAIM(a_limited_node_cannot_set_the_purge_level),
+		CLAIM(mail_from_before_a_missed_purge_is_not_retained),
 		CLAIM(a_real_successor_contradicts_nothing),
 		CLAIM(a_full_member_may_remove_mail_with_any_trace),
 		CLAIM(a_full_member_may_lack_mail_whose_trace_can_have_expired),
-		CLAIM(a_full_member_may_forget_early_what_came_in_a_run),
+		CLAIM(absence_alone_returns_nothing_to_a_mailbox),
+		CLAIM(each_dropped_message_gets_a_verdict_on_demand),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
