@@ -5,7 +5,6 @@
 
 #include "lib/base/progname.h"
 #include "lib/base/resumable.h"
-#include "mailbox/account_ref.h"
 #include "mailbox/users/placement.h"
 #include "replicate/account_copy.h"
 #include "replicate/cluster/host.h"
@@ -13,7 +12,6 @@
 #include "replicate/query.h"
 #include "replicate/verifier.h"
 #include "mailbox/escape.h"
-#include "node/peer_probe.h"
 #include "node/worker_peers.h"
 
 #include "lib/base/banned.h"
@@ -21,7 +19,6 @@
 #define USERS_PREFIX   "refs/mail/"
 #define LOOK_MS        20    /* between looks */
 #define VERDICT_MS     100   /* between queries while the heir reads */
-#define REPROBE_MS     500   /* between probes, while a third node's mail may be on its way to the heir */
 #define LOOKS_MAX      500u  /* in which no user more was found there */
 #define QUERIES_MAX    3u    /* attempts, because a busy heir may answer late */
 #define USERS_OPEN_MAX 256u  /* kept in memory for this at a time by a worker; ours */
@@ -44,7 +41,6 @@ struct hand_over {
 	bool unlinked;
 	struct oid occasion; /* random; for the query `verify` */
 	bool is_unverified; /* the heir had nothing to read yet of some account */
-	struct buf unread;  /* names (account_copy.h) of the accounts of which an older heir lacked something at first */
 	int64_t linked_ms; /* steady: since when the link of L1 stands */
 };
 
@@ -249,56 +245,6 @@ static enum fail await_verdicts(struct hand_over *h, struct failure *why)
 	return FAIL_NONE;
 }
 
-static enum fail probe_account(const struct hand_over *h, struct view user, enum probe_scope scope, struct failure *why)
-{
-	struct oid head;
-	enum fail f;
-
-	if (!account_pin_head(h->node->store, user, PIN_REQUEST, &head))
-		return FAIL_NONE;
-	f = peer_probe(h->node, h->heir, user, &head, scope, why);
-	objstore_unpin(h->node->store, &head, PIN_REQUEST);
-	return f;
-}
-
-/* Makes an heir of an older release read all accounts.  What it lacks may still be on its way. */
-static enum fail probe_accounts(struct hand_over *h, struct failure *why)
-{
-	for (size_t i = 0; i < h->n; i++) {
-		const struct view user = view_str(h->users[i].name);
-		const enum fail f = probe_account(h, user, PROBE_STATE, why);
-
-		if (f == FAIL_NOTFOUND)
-			account_copy_put_name(&h->unread, user);
-		else if (f != FAIL_NONE)
-			return f;
-	}
-	return FAIL_NONE;
-}
-
-/* The heir has confirmed the newest states, so it must have their bodies by now. */
-static enum fail probe_unread(const struct hand_over *h, struct failure *why)
-{
-	struct view rest = buf_view(&h->unread), user;
-	enum fail f = FAIL_NONE;
-
-	while (f == FAIL_NONE && rest.len > 0 && account_copy_take_name(&rest, &user)) {
-		f = probe_account(h, user, PROBE_BODIES, why);
-		for (unsigned i = 1; f == FAIL_NOTFOUND && i < QUERIES_MAX; i++) {
-			resumable_sleep(REPROBE_MS);
-			f = probe_account(h, user, PROBE_BODIES, why);
-		}
-	}
-	if (f == FAIL_NOTFOUND)
-		why->class = f = FAIL_LATER;
-	return f;
-}
-
-static enum fail have_heir_read(struct hand_over *h, struct failure *why)
-{
-	return probe_is_needed(h->directory, h->heir) ? probe_accounts(h, why) : await_verdicts(h, why);
-}
-
 /* The heir's condition is the same for all accounts that it has, so one query is enough. */
 static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, struct failure *why)
 {
@@ -313,14 +259,12 @@ static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, s
 	return answer.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", answer.why.text);
 }
 
-/* An heir confirms states even if it cannot read their messages.  Before format 5, it may not know the query. */
+/* An heir confirms states even if it cannot read their messages. */
 static enum fail check_store(const struct hand_over *h, struct failure *why)
 {
 	bool is_unreliable = false;
 	enum fail f = ask_condition(h, &is_unreliable, why);
 
-	if (f != FAIL_NONE && directory_format(h->directory) < FORMAT_PLACEMENT)
-		return FAIL_NONE;
 	for (unsigned i = 1; f != FAIL_NONE && i < QUERIES_MAX; i++)
 		f = ask_condition(h, &is_unreliable, why);
 	return is_unreliable ? fail_unreliable(why) : f;
@@ -344,14 +288,12 @@ static void list_again(struct hand_over *h)
 	const int64_t linked_ms = h->linked_ms;
 	const bool is_unverified = h->is_unverified;
 	const struct oid occasion = h->occasion;
-	const struct buf unread = h->unread;
 
 	finish(h);
 	begin(h, h->node, h->heir);
 	h->linked_ms = linked_ms;
 	h->is_unverified = is_unverified;
 	h->occasion = occasion;
-	h->unread = unread;
 }
 
 static void hold(struct worker *w, void *ctx)
@@ -370,13 +312,13 @@ static enum fail take_step(struct hand_over *h, enum parting step, struct failur
 {
 	switch (step) {
 	case PARTING_ASK:
-		if (ask_heir(h, why) != FAIL_NONE || have_heir_read(h, why) != FAIL_NONE)
+		if (ask_heir(h, why) != FAIL_NONE || await_verdicts(h, why) != FAIL_NONE)
 			return why->class;
 		return check_store(h, why);
 	case PARTING_ASK_AGAIN:
-		if ((h->is_unverified && await_verdicts(h, why) != FAIL_NONE) || ask_heir(h, why) != FAIL_NONE)
+		if (h->is_unverified && await_verdicts(h, why) != FAIL_NONE)
 			return why->class;
-		return probe_unread(h, why);
+		return ask_heir(h, why);
 	case PARTING_HOLD:
 		worker_peers_ask(h->node, hold, NULL);
 		list_again(h);
@@ -397,13 +339,11 @@ enum fail leaving_hand_over(struct node *n, const struct node_id *heir, struct f
 	if (atomic_exchange(&n->leaving, true))
 		return fail_with(why, FAIL_CONFLICT, "another `posthorn cluster leave` is already waiting for it");
 	begin(&h, n, heir);
-	buf_init(&h.unread, SIZE_MAX);
 	n->rng->fill(n->rng, h.occasion.at, OID_LEN);
 	for (enum parting step = PARTING_ASK; f == FAIL_NONE && step < PARTING_LEAVE; step++)
 		f = take_step(&h, step, why);
 	if (f != FAIL_NONE)
 		leaving_take_back(n);
-	buf_finish(&h.unread);
 	finish(&h);
 	return f;
 }

@@ -1,21 +1,16 @@
 /* replicate/copy_check.c - finds out whether a peer has the bodies of a change whose state it has (K1 of keeper.h).
  *
- * That is open if the peer is still fetching messages of the account, or is too old to say.  So the last byte of each
- * body is requested.  A peer of any version answers only after it has read the whole object from its store and checked
- * its hash.  Bodies that it lacks are requested again at its next ACK for the account, and at each tick.
- *
- * A probe (probe.h) makes the same requests, each only once. */
+ * That is open if the peer is still fetching messages of the account.  So the last byte of each body is requested.  A
+ * peer answers only after it has read the whole object from its store and checked its hash.  Bodies that it lacks are
+ * requested again at its next ACK for the account, and at each tick. */
 #include <utlist.h>
 
-#include "lib/base/log.h"
 #include "replicate/keeper.h"
 #include "replicate/peers_state.h"
-#include "replicate/probe.h"
 
 #include "lib/base/banned.h"
 
-#define ASKED_MAX  512u /* requests of a link's checks at a time */
-#define PROBES_MAX 32u  /* of a probe, so that checks for waiting clients are not delayed */
+#define ASKED_MAX 512u /* requests of a link's checks at a time */
 
 struct copy_check {
 	struct copy_check *prev, *next;             /* in link->checks.first */
@@ -26,20 +21,12 @@ struct copy_check {
 	unsigned n_confirmed;            /* of the answers; they count up to the first body that is lacking */
 	uint64_t number;                 /* of the request whose answer is next */
 	bool is_due;
-	bool is_probe;               /* peers_probe */
-	struct probe_result *result; /* of a probe; may be NULL */
-	unsigned n_bodies, n_unread; /* of a probe: as in its list, and in its result */
-	int64_t since_ms;            /* monotonic clock */
+	int64_t since_ms; /* monotonic clock */
 };
 
 static void check_destroy(struct link *l, struct copy_check *c)
 {
 	DL_DELETE(l->checks.first, c);
-	if (c->result) {
-		c->result->is_answered = c->message->n_wants == 0;
-		c->result->n_unread = c->n_unread;
-		c->result->done(c->result);
-	}
 	replica_message_destroy(&c->message);
 	mem_free(c->user);
 	mem_free(c);
@@ -53,10 +40,9 @@ static struct wire_want *asked_wants(const struct copy_check *c)
 static void ask_due(struct link *l)
 {
 	for (struct copy_check *c = l->checks.first; c && l->checks.n_asked < ASKED_MAX; c = c->next) {
-		const unsigned most = c->is_probe ? PROBES_MAX : ASKED_MAX;
-		const unsigned room = most - l->checks.n_asked;
+		const unsigned room = ASKED_MAX - l->checks.n_asked;
 
-		if (!c->is_due || c->n_asked > 0 || l->checks.n_asked >= most)
+		if (!c->is_due || c->n_asked > 0)
 			continue;
 		c->is_due = false;
 		c->n_asked = c->message->n_wants < room ? c->message->n_wants : room;
@@ -70,11 +56,11 @@ static void ask_due(struct link *l)
 	}
 }
 
-static void begin_check(struct link *l, struct view user, const struct copy_check *initial)
+void copy_check_begin(struct link *l, struct view user, struct replica_message *m)
 {
-	struct copy_check *c = mem_alloc(sizeof(*c));
+	struct copy_check *c = mem_zalloc(sizeof(*c));
 
-	*c = *initial;
+	c->message = m;
 	c->user = mem_str(user);
 	c->is_due = true;
 	c->since_ms = peers_now_ms(l->peers);
@@ -82,55 +68,9 @@ static void begin_check(struct link *l, struct view user, const struct copy_chec
 	ask_due(l);
 }
 
-void copy_check_begin(struct link *l, struct view user, struct replica_message *m)
-{
-	begin_check(l, user, &(struct copy_check){ .message = m });
-}
-
-void peers_probe(struct peers *p, const struct node_id *peer, struct view user, const struct probe_list *list,
-		 struct probe_result *result)
-{
-	struct link *l = peers_link(p, peer);
-	struct replica_message *m;
-
-	if (!l || l->over) {
-		if (result)
-			result->done(result);
-		return;
-	}
-	m = replica_message_create(WIRE_WANT, &(struct oid){ 0 });
-	m->wants = mem_array(list->n, sizeof(m->wants[0]));
-	m->n_wants = list->n;
-	memcpy(m->wants, list->at, list->n * sizeof(m->wants[0]));
-	begin_check(
-		l, user,
-		&(struct copy_check){ .message = m, .is_probe = true, .n_bodies = list->n_bodies, .result = result });
-}
-
-bool copy_check_is_probing(const struct link *l, struct view user)
-{
-	for (const struct copy_check *c = l->checks.first; c; c = c->next)
-		if (c->is_probe && view_equal(view_str(c->user), user))
-			return true;
-	return false;
-}
-
 uint64_t copy_check_next_answer(const struct link *l)
 {
 	return l->checks.asked ? l->checks.asked->number : UINT64_MAX;
-}
-
-static void note_probed(struct link *l, const struct copy_check *c)
-{
-	struct replica_message *earlier = backlog_take(&l->checks.unread, view_str(c->user));
-
-	if (c->n_unread > 0 && !earlier)
-		log_say(LOG_INFO, "holder-lacks-mail", "user", c->user, "holder", node_hex(&l->id).s, "meaning",
-			"this node keeps its copy until that node can read the mail, or is known to have deleted it",
-			NULL);
-	replica_message_destroy(&earlier);
-	if (c->n_unread > 0)
-		(void)backlog_put(&l->checks.unread, view_str(c->user), &(struct replica_message){ 0 });
 }
 
 /* Drops the confirmed bodies from the list, and tells the actor once it is empty. */
@@ -145,12 +85,10 @@ static void end_round(struct link *l, struct copy_check *c)
 	c->is_due |= c->n_confirmed == c->n_asked;
 	l->checks.n_asked -= c->n_asked;
 	c->n_asked = 0;
-	if (c->message->n_wants == 0 && !c->is_probe)
+	if (c->message->n_wants == 0) {
 		h->message(h, l->slot, view_str(c->user), replica_message_create(WIRE_OBJECTS, &c->message->commit));
-	if (c->message->n_wants == 0 && c->is_probe && !c->result)
-		note_probed(l, c);
-	if (c->message->n_wants == 0)
 		check_destroy(l, c);
+	}
 	ask_due(l);
 }
 
@@ -164,8 +102,7 @@ void copy_check_take_answer(struct link *l, const struct wire_object *o)
 		link_end(l, true, "object %s was not requested", oid_hex(&o->id).s);
 		return;
 	}
-	c->n_unread += !is_read && w < c->message->wants + c->n_bodies;
-	c->n_confirmed += c->is_probe || (c->n_confirmed == c->n_answered && is_read);
+	c->n_confirmed += c->n_confirmed == c->n_answered && is_read;
 	c->number++;
 	if (++c->n_answered == c->n_asked)
 		end_round(l, c);
@@ -184,7 +121,7 @@ void copy_check_tick(struct link *l, int64_t now)
 
 	DL_FOREACH_SAFE(l->checks.first, c, next) {
 		c->is_due = true;
-		if (!c->is_probe && c->n_asked == 0 && now - c->since_ms > KEEPER_COPY_MAX_MS)
+		if (c->n_asked == 0 && now - c->since_ms > KEEPER_COPY_MAX_MS)
 			check_destroy(l, c);
 	}
 	ask_due(l);
@@ -195,7 +132,6 @@ void copy_check_link_closed(struct link *l)
 	struct copy_check *c, *next;
 
 	l->checks.asked = NULL;
-	backlog_clear(&l->checks.unread);
 	DL_FOREACH_SAFE(l->checks.first, c, next)
 		check_destroy(l, c);
 }

@@ -95,7 +95,7 @@ static struct mover_entry *add_entry(struct mover *m, struct view user)
 		HASH_ADD(hh, m->entries, user, user.len, e);
 	}
 	e->since_ms = e->due_ms = now_ms(m);
-	e->goal_ms = e->probed_ms = 0;
+	e->goal_ms = 0;
 	set_blocks_drain(m, e, true);
 	return e;
 }
@@ -207,7 +207,6 @@ static void end_item(struct mover *m, struct mover_item *item, int64_t now)
 	const int64_t pause_ms = (now - (e->since_ms > m->link_ms ? e->since_ms : m->link_ms)) / 4;
 
 	note_obstacle(m, item, now);
-	mover_probe_send(m->round, item, m->exchange->peers);
 	for (unsigned i = 0; item->copies && i < m->round->query.n; i++)
 		account_copy_finish(&item->copies[i]);
 	mem_free(item->copies);
@@ -325,8 +324,6 @@ static void add_item(struct mover *m, struct mover_entry *e)
 	item->entry = e;
 	item->user = view_str(e->user);
 	item->is_being_fetched = resume_is_coming(m->exchange->peers, item->user);
-	item->probe = mover_probe_stage(m->round, item, m->exchange->peers);
-	item->has_failed_probe = mover_probe_has_failed(m->round, item, m->exchange->peers);
 	if (e->must_announce)
 		item->announcement =
 			directory_holds(m->scanned, &m->exchange->me, item->user) ? ANNOUNCE_AND_ASK : ANNOUNCE_HEAD;

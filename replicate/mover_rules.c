@@ -309,20 +309,6 @@ static bool may_be_restored(const struct mover_round *r, const struct mover_item
 	return false;
 }
 
-static void await_probe(const struct mover_round *r, struct mover_item *item)
-{
-	item->erases = false;
-	if (item->probe != PROBE_RUNNING)
-		mover_probe_list(r, item);
-	if (!item->has_failed_probe) {
-		(void)fail_with(&item->obstacle, FAIL_AGAIN, "a holder of an older release has not read it yet");
-		return;
-	}
-	item->announcement = ANNOUNCE_AND_ASK;
-	(void)fail_with(&item->obstacle, FAIL_LATER,
-			"a holder of an older release cannot read all of it; run there: posthorn fsck --repair");
-}
-
 /* (M2) */
 static void conclude_hand_over(const struct mover_round *r, struct mover_item *item)
 {
@@ -335,8 +321,6 @@ static void conclude_hand_over(const struct mover_round *r, struct mover_item *i
 		item->announcement = ANNOUNCE_AND_ASK; /* the actor merges their state, and recovers the mail */
 	else
 		item->erases = holders > 0 && ready == holders && !item->is_being_fetched;
-	if (item->erases && (item->probe != PROBE_DONE || item->has_failed_probe))
-		await_probe(r, item);
 	item->loads = item->erases || item->announcement != ANNOUNCE_NOTHING;
 	if (item->erases)
 		(void)fail_with(&item->obstacle, FAIL_AGAIN, "it is still in use on this node");

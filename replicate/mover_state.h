@@ -8,7 +8,6 @@
 #include "objstore/oid_list.h"
 #include "replicate/account_copy.h"
 #include "replicate/mover.h"
-#include "replicate/probe.h"
 #include "replicate/query.h"
 
 /* An account that may need work.  Times are of the monotonic clock. */
@@ -21,7 +20,6 @@ struct mover_entry {
 	struct account_copy
 		goal; /* (M1) what the targets must have: they never catch up with a busy account's newest state */
 	int64_t goal_ms;
-	int64_t probed_ms; /* when holders of an older release were made to read the account; 0: never */
 	char user[];
 };
 
@@ -31,9 +29,6 @@ enum announcement {
 	ANNOUNCE_HEAD,
 	ANNOUNCE_AND_ASK, /* for their heads; without a state, its own is zeros */
 };
-
-/* Whether the linked holders of an older release have read the account (mover_probe.c). */
-enum probe_stage { PROBE_DUE, PROBE_RUNNING, PROBE_DONE };
 
 /* An entry in a round. */
 struct mover_item {
@@ -48,8 +43,6 @@ struct mover_item {
 		DUTY_AWAIT,     /* (M3), or it lacks an account that it may not create */
 	} duty;
 	bool is_being_fetched;
-	enum probe_stage probe; /* before the round's query */
-	bool has_failed_probe;  /* likewise */
 	struct account_copy own;
 	struct oid commit; /* of `own` */
 	bool is_released;
@@ -58,10 +51,9 @@ struct mover_item {
 
 	/* The outcome. */
 	enum announcement announcement;
-	struct probe_list probes; /* the objects that those holders are to read */
-	bool loads;               /* the actor has work */
-	bool erases;              /* `commit` is confirmed */
-	struct failure obstacle;  /* FAIL_AGAIN: copying is under way.  FAIL_NOTFOUND: no server has the account */
+	bool loads;              /* the actor has work */
+	bool erases;             /* `commit` is confirmed */
+	struct failure obstacle; /* FAIL_AGAIN: copying is under way.  FAIL_NOTFOUND: no server has the account */
 };
 
 /* Some entries are examined in a job, other servers are queried, and a second job draws the conclusions. */
@@ -96,15 +88,6 @@ void mover_conclude(struct mover_round *r);
 /* (M6) True if `absent` is not empty, and this node has none of these objects, and none of these messages in any stored
  * form.  Blocks on disk. */
 bool mover_misses_too(const struct mover_round *r, const struct mover_item *item, const struct oid_list *absent);
-
-/* mover_probe.c */
-enum probe_stage mover_probe_stage(const struct mover_round *r, const struct mover_item *item, struct peers *p);
-/* True if such a holder lacked a body in the last probe that has ended. */
-bool mover_probe_has_failed(const struct mover_round *r, const struct mover_item *item, struct peers *p);
-/* Fills item->probes.  Blocks on disk. */
-void mover_probe_list(const struct mover_round *r, struct mover_item *item);
-/* Requests item->probes, if there are any, and frees them. */
-void mover_probe_send(const struct mover_round *r, struct mover_item *item, struct peers *p);
 
 /* mover.c.  The first four accept NULL. */
 void mover_note_directory(struct mover *m, struct directory *d);

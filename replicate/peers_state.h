@@ -272,7 +272,6 @@ struct link {
 	struct {                  /* copy_check.c */
 		struct copy_check *first, *asked;
 		unsigned n_asked;         /* requests */
-		struct backlog unread;    /* users of whom the peer lacked a body in the mover's last probe */
 	} checks;
 	bool has_references;      /* steps may refer to their messages */
 	uint64_t asks;            /* objects that were asked for: answers come in that order */
@@ -377,8 +376,6 @@ void step_transfer_link_closed(struct link *l);
 /* copy_check.c */
 /* Takes over an actor's WANT. */
 void copy_check_begin(struct link *l, struct view user, struct replica_message *m);
-/* True while a peers_probe of the user is running. */
-bool copy_check_is_probing(const struct link *l, struct view user);
 /* As the two of step_transfer.c. */
 uint64_t copy_check_next_answer(const struct link *l);
 void copy_check_take_answer(struct link *l, const struct wire_object *o);

@@ -11,7 +11,6 @@
 #include "lib/base/periodic.h"
 #include "node/jobs/thinning_confirm.h"
 #include "node/jobs/thinning_list.h"
-#include "node/peer_probe.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/datafile.h"
 #include "replicate/hold_walk.h"
@@ -24,7 +23,6 @@
 #define MEASURE_MS  30000   /* between two measurements of the other files, unless mail changes */
 #define SAVE_MS     60000   /* between saves of the times of reads */
 #define FUTILE_MS   600000  /* until an eviction is repeated although nothing has changed */
-#define REPROBE_MS  5000    /* at least, after an older server could not read a body */
 #define REST_FACTOR 10      /* an eviction that missed the bound is followed by a pause so many times its duration */
 
 struct thinning {
@@ -122,15 +120,14 @@ static bool confirm_accounts(struct thinning *t, const struct directory *d, stru
 		struct view user = directory_record(d, DIRECTORY_USERS, i)->name;
 		char ref[REF_NAME_MAX + 1];
 		struct failure why;
-		struct node_id server;
 		struct oid commit;
 
 		home_ref_name(user, ref);
 		if (!directory_holds(d, &t->node->id, user) || !objstore_ref(list->store, ref, &commit))
 			continue;
-		if (thinning_confirm_bodies(t->node, user, &commit, &server, &why) == FAIL_NONE)
+		if (thinning_confirm_bodies(t->node, user, &commit, &why) == FAIL_NONE)
 			list->confirmed[list->n_confirmed++] =
-				(struct confirmed_state){ mem_str(view_str(ref)), commit, user, server };
+				(struct confirmed_state){ mem_str(view_str(ref)), commit, user };
 		else
 			all = false;
 	}
@@ -142,27 +139,6 @@ static void release_state(struct objstore *store, struct confirmed_state *state)
 {
 	objstore_unpin(store, &state->commit, PIN_REQUEST);
 	mem_free(state->ref);
-}
-
-/* (V1) Makes the servers of an older release read what they have confirmed.  False: an account was taken off the list.
- * That costs a request for each body, so it is done only before an eviction. */
-static bool probe_old_servers(struct thinning *t, const struct directory *d, struct thinning_list *list)
-{
-	const size_t n = list->n_confirmed;
-
-	list->n_confirmed = 0;
-	for (struct confirmed_state *s = list->confirmed; s < list->confirmed + n; s++) {
-		struct failure why;
-
-		if (probe_is_needed(d, &s->server) &&
-		    peer_probe(t->node, &s->server, s->user, &s->commit, PROBE_BODIES, &why) != FAIL_NONE) {
-			log_say(LOG_WARN, "eviction-failed", "server", node_hex(&s->server).s, "error", why.text, NULL);
-			release_state(list->store, s);
-		} else {
-			list->confirmed[list->n_confirmed++] = *s;
-		}
-	}
-	return list->n_confirmed == n;
 }
 
 static void set_shrunk(struct thinning *t, bool shrunk)
@@ -219,10 +195,9 @@ static void note_eviction(struct thinning *t, const struct eviction_result *r, c
 	pthread_mutex_unlock(&t->lock);
 }
 
-static void evict(struct thinning *t, const struct directory *d, struct thinning_list *list, bool may_shrink)
+static void evict(struct thinning *t, struct thinning_list *list, bool shrinks)
 {
 	const int64_t began_ms = now_ms(t);
-	const bool is_all_read = probe_old_servers(t, d, list), shrinks = may_shrink && is_all_read;
 	const struct eviction_order order = { .list = thinning_list_bodies, .ctx = list, .all_unwanted = shrinks };
 	struct eviction_result result = { 0 };
 	struct failure why;
@@ -236,13 +211,9 @@ static void evict(struct thinning *t, const struct directory *d, struct thinning
 		set_shrunk(t, true);
 	if (f != FAIL_NONE)
 		t->rest_ms = now_ms(t) + MEASURE_MS;
-	else if (!is_all_read)
-		t->rest_ms = now_ms(t) + REPROBE_MS + (now_ms(t) - began_ms) * REST_FACTOR;
 	else if (result.dropped == 0)
 		t->rest_ms = now_ms(t) + (now_ms(t) - began_ms) * REST_FACTOR;
-	t->futile_ms = f == FAIL_NONE && result.dropped == 0 && result.in_use_bytes == 0 && is_all_read
-			       ? now_ms(t) + FUTILE_MS
-			       : 0;
+	t->futile_ms = f == FAIL_NONE && result.dropped == 0 && result.in_use_bytes == 0 ? now_ms(t) + FUTILE_MS : 0;
 }
 
 static bool may_help(const struct thinning *t, const struct thinning_list *list)
@@ -259,7 +230,7 @@ static void thin_out(struct thinning *t, const struct conf *conf, bool is_over)
 
 	list.now_s = hold_now_s(t->node->clock, t->node->host->trust);
 	if ((shrinks || (is_over && may_help(t, &list))) && !periodic_is_stopping(t->job)) {
-		evict(t, d, &list, shrinks);
+		evict(t, &list, shrinks);
 		(void)measure(t, hold_disk_bound(&conf->hold));
 	}
 	for (size_t i = 0; i < list.n_confirmed; i++)

@@ -2,7 +2,6 @@
 
 #include "lib/base/resumable.h"
 #include "node/worker_call.h"
-#include "replicate/probe.h"
 
 #include "lib/base/banned.h"
 
@@ -17,7 +16,6 @@ struct confirming {
 	uint64_t position; /* 0: the account is not loaded yet */
 	struct oid commit; /* at `position`; pinned */
 	bool is_confirmed;
-	struct node_id server; /* that has confirmed */
 };
 
 /* The state is chosen once: while mail keeps coming, the newest one is never confirmed. */
@@ -28,17 +26,6 @@ static void choose_state(struct confirming *c, struct objstore *store, struct ke
 		return;
 	c->commit = *home_commit(keeper_home(k));
 	objstore_pin(store, &c->commit, PIN_REQUEST);
-}
-
-/* Prefers a server that has read the account.  False: `slots` is empty. */
-static bool choose_server(struct confirming *c, const struct worker *w, uint64_t slots)
-{
-	for (uint64_t rest = slots; rest; rest &= rest - 1) {
-		c->server = w->exchange.peers[__builtin_ctzll(rest)].id;
-		if (!probe_is_needed(w->exchange.env->directory, &c->server))
-			break;
-	}
-	return slots != 0;
 }
 
 static void poll_confirmation(struct worker *w, void *ctx, struct worker_call *call)
@@ -52,7 +39,7 @@ static void poll_confirmation(struct worker *w, void *ctx, struct worker_call *c
 	k = worker_user_keeper(c->user_at);
 	if (c->position == 0)
 		choose_state(c, w->node->store, k);
-	c->is_confirmed = choose_server(c, w, keeper_confirmers(k, c->position));
+	c->is_confirmed = keeper_confirmers(k, c->position) != 0;
 	if (c->is_confirmed)
 		is_open = false;
 	else if (is_open && keeper_home(k) && c->asks++ % CONFIRM_ASK_POLLS == 0)
@@ -62,8 +49,7 @@ static void poll_confirmation(struct worker *w, void *ctx, struct worker_call *c
 	worker_call_done(call);
 }
 
-enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit, struct node_id *server,
-				  struct failure *why)
+enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit, struct failure *why)
 {
 	struct confirming c = { .user = user };
 
@@ -78,6 +64,5 @@ enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *
 		return fail_with(why, FAIL_LATER, "no connected server has confirmed that it has all mail of %.*s",
 				 VIEW_FMT(user));
 	*commit = c.commit;
-	*server = c.server;
 	return FAIL_NONE;
 }

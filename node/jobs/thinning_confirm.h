@@ -7,9 +7,7 @@
 /* (H1) Asks a server to confirm that it has on disk all bodies that the user's current state names.
  * *commit is that state; the caller unpins it (PIN_REQUEST).  This node may drop its bodies, unless a state that is not
  * confirmed names them too: that of another user, or a later one of this user.  Blocks for a round trip, and at most
- * about 10 s.  FAIL_LATER: no server is linked, or none has all of them yet.  A *server of an older release has not
- * read them (peer_probe.h). */
-enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit, struct node_id *server,
-				  struct failure *why);
+ * about 10 s.  FAIL_LATER: no server is linked, or none has all of them yet. */
+enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit, struct failure *why);
 
 #endif

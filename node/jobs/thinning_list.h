@@ -10,8 +10,7 @@
 struct confirmed_state {
 	char *ref;
 	struct oid commit;
-	struct view user;      /* borrowed from the directory */
-	struct node_id server; /* that has confirmed it */
+	struct view user; /* borrowed from the directory */
 };
 
 struct thinning_list {

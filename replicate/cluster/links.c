@@ -9,7 +9,6 @@
 #include "lib/base/resumable.h"
 #include "mailbox/thin/leaver.h"
 #include "replicate/cluster/links_state.h"
-#include "replicate/probe.h"
 #include "replicate/cluster/pass_node.h"
 #include "replicate/mover.h"
 
@@ -372,9 +371,6 @@ struct question {
 	bool known;
 	struct need need;
 	struct peer_query query;
-	struct view user;
-	const struct probe_list *probes;
-	struct probe_result probed;
 	bool later; /* it is answered when that is done */
 };
 
@@ -476,27 +472,6 @@ void links_repair(struct links *ls, struct oid *ids, bool *came, unsigned n)
 
 	q.need = (struct need){ .ids = ids, .came = came, .n = n, .done = need_done };
 	ask_and_wait(&q);
-}
-
-static void probe_done(struct probe_result *r)
-{
-	answer((struct question *)((uint8_t *)r - offsetof(struct question, probed)));
-}
-
-static void ask_probe(struct question *q)
-{
-	peers_probe(q->links->peers, q->peer, q->user, q->probes, &q->probed);
-}
-
-bool links_probe(struct links *ls, const struct node_id *peer, struct view user, const struct probe_list *list,
-		 unsigned *n_unread)
-{
-	struct question q = { .links = ls, .ask = ask_probe, .peer = peer, .user = user, .probes = list, .later = true };
-
-	q.probed.done = probe_done;
-	ask_and_wait(&q);
-	*n_unread += q.probed.n_unread;
-	return q.probed.is_answered;
 }
 
 static void query_done(struct peer_query *query)

@@ -17,7 +17,6 @@
 #include "replicate/peers.h"
 
 struct links;
-struct probe_list;
 struct tls;
 
 /* Replication lag: what loaded accounts have that a linked peer is missing. */
@@ -109,9 +108,6 @@ size_t links_overdue_handover(const struct links *ls);
 unsigned links_status(struct links *ls, struct peer_status *out, unsigned room);
 /* Fetches missing or damaged objects from peers.  came[i]: the object is now stored durably. */
 void links_repair(struct links *ls, struct oid *ids, bool *came, unsigned n);
-/* As peers_probe, but waits, and adds to *n_unread.  False: the peer has not answered. */
-bool links_probe(struct links *ls, const struct node_id *peer, struct view user, const struct probe_list *list,
-		 unsigned *n_unread);
 /* As peers_query, but waits until the query is done; q->done is not used. */
 void links_query(struct links *ls, struct peer_query *q);
 /* Waits until each linked peer has received the facts noted so far, or has failed to answer. */
