@@ -358,7 +358,7 @@ struct link *bodies_supplier(const struct peers *p, uint64_t tried)
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		struct link *l = p->slots[slot];
 
-		if (!l || l->over || l->thin || l->version < 5 || tried >> slot & 1)
+		if (!l || l->over || l->thin || tried >> slot & 1)
 			continue;
 		if (!best || (best->member.limited && !l->member.limited))
 			best = l;

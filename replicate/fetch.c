@@ -545,7 +545,7 @@ void fetch_begin(struct link *l, const char *user, struct fetched *fetched)
 	if (l->access && projections_hold_more(l->peers->o.projections, &l->id))
 		f->proof = proof_create(l->access, f);
 	f->leaves_bodies &= !f->proof;
-	f->uses_deltas = l->version >= 5 && (f->leaves_bodies || l->thin || !l->nearby);
+	f->uses_deltas = f->leaves_bodies || l->thin || !l->nearby;
 	f->from_thin = l->thin;
 	f->thin_lane = l->lane;
 	walk_begin(f, &fetched->held);

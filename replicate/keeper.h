@@ -27,7 +27,7 @@
 #define KEEPER_FLIGHT_MAX   256u  /* changes of one user on their way to the disk */
 #define KEEPER_INCOMING_MAX 32u   /* messages of peers that wait to be applied: two of each, as they send one at a time */
 #define KEEPER_COPY_MS      1000  /* how long an acknowledgement waits for a peer's */
-#define KEEPER_STALL_MS     6000  /* … or for the next sign that it is receiving bodies, which older peers give every 5 s, … */
+#define KEEPER_STALL_MS     6000  /* … or for the next sign that it is receiving bodies, … */
 #define KEEPER_COPY_MAX_MS  50000 /* … and in all: mail clients time out from 60 s on, SMTP servers after 10 minutes */
 #define KEEPER_OTHERS_MS    1000  /* peers that we told something hear so often who else has it … */
 #define KEEPER_LEFT_MS      3000  /* … and so long another peer is left alone with telling the rest */

@@ -111,7 +111,7 @@ void keeper_forget_copies(struct keeper *k, unsigned slot)
 	}
 }
 
-/* (C4) An older peer cannot say that it lacks nothing, and the bodies of the first copy are not known here. */
+/* (C4) The bodies of the first copy are not known here, so a peer that takes references must say that it lacks none. */
 static uint64_t find_copies_of_duplicate(struct keeper *k, struct flight *p, uint64_t counted, uint64_t holders)
 {
 	const uint64_t copies = (p->copied & counted) | (holders & ~k->env->referring_links);

@@ -204,7 +204,7 @@ static enum fail apply_op(struct taking *t, struct home *from, struct op *op, st
 		return f;
 	applying_destroy(&t->applying);
 	if (f == FAIL_NONE) {
-		op_keep_asked(op, &t->result); /* an older node names all that it reaches */
+		op_keep_asked(op, &t->result);
 		arena_finish(&t->result.arena);
 	}
 	return f;

@@ -98,7 +98,7 @@ static int64_t time_for_expiry(const struct keeper_env *env)
 				: clock_unix_s(env->clock);
 }
 
-/* The peer's old UIDs are recorded too: it may crash before it does so itself, or run a release that does not. */
+/* The peer's old UIDs are recorded too: it may crash before it does so itself. */
 bool keeper_plan_renumbering(struct taking *t, struct home *after, struct renumbering_plan *out)
 {
 	struct keeper *k = t->keeper;

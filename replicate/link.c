@@ -1,7 +1,7 @@
 /* replicate/link.c - one connection between two nodes: greeting, signs of life, and what goes where.
  *
- * Both sides send HELLO at once; after both, each tells its refs/cluster if either HELLO named another, and the digest of its
- * heads.  From then on all messages may come at any time. */
+ * Both sides send HELLO at once (but see link_open); after both, each tells its refs/cluster if either HELLO named another,
+ * and the digest of its heads.  From then on all messages may come at any time. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -22,10 +22,8 @@
 #define REPLACED_MAX       3u    /* live links that replace each other in a row, before their nodes count as clones */
 #define TURN_MS            3000  /* the least turn of a clone: enough to compare the accounts over a distant link */
 #define BOTH_DIAL_MS       30000 /* links that begin so close to each other: both sides dialled */
-#define TOO_OLD \
-	"this cluster stores mail in format %u, but posthorn on the other node supports only %u: upgrade that node; " \
-	"the mail that it accepted in the meantime is then replicated"
-#define NO_MEMBER          "you are no member of this cluster any more" /* older nodes say it too: link_dismissed */
+#define UPGRADE            "upgrade %s (protocol %u, format %u) to the release of %s (protocol %u, format %u)"
+#define NO_MEMBER          "you are no member of this cluster any more" /* part of the protocol: link_dismissed */
 
 /* Output. ------------------------------------------------------------------------------------------------------------ */
 
@@ -93,7 +91,7 @@ static void tell_facts(struct link *l)
 	const struct peers_options *o = &l->peers->o;
 	struct buf facts;
 
-	if (!o->facts || l->version < 3)
+	if (!o->facts || l->slot == SLOT_NONE) /* before its HELLO, it is not known whether the peer is limited */
 		return;
 	buf_init(&facts, FACTS_FRAME_MAX);
 	while (!l->over && l->out.len < FACTS_AHEAD_MAX &&
@@ -139,19 +137,14 @@ unsigned link_slot(const struct link *l)
 	return l->slot;
 }
 
-unsigned link_version(const struct link *l)
+enum peer_release link_peer_release(const struct link *l)
 {
-	return l->version;
+	return l->release;
 }
 
 uint32_t link_lane(const struct link *l)
 {
 	return l->lane;
-}
-
-unsigned link_format_max(const struct link *l)
-{
-	return l->format_max;
 }
 
 bool link_is_thin(const struct link *l)
@@ -251,23 +244,27 @@ static void put_hello(struct link *l)
 	struct peer_member me;
 	bool known = p->o.host->member(p->o.host, &p->o.me, &me);
 
+	l->has_sent_hello = true;
 	l->reach_told = m.lanes;
 	l->lane_told = known ? me.lane : 0;
 	l->thin_told = peers_is_thin(p);
-	m.hello = (struct wire_hello){ .version = p->o.version,
-				       .version_least = WIRE_VERSION_LEAST,
-				       .format = known && me.format > 1 ? me.format : 1,
+	m.hello = (struct wire_hello){ .version = WIRE_VERSION,
+				       .version_least = WIRE_VERSION,
+				       .format = FORMAT_MAX,
 				       .lane = l->lane_told,
-				       .format_max = p->o.format_max,
+				       .format_max = FORMAT_MAX,
 				       .thin = l->thin_told };
 	m.hello.directory = link_offered_directory(l);
 	l->directory_told = m.hello.directory;
 	link_put(l, &m);
 }
 
+/* A peer that was outdated greets first.  Release 1.1 accepts our HELLO in any format: it would count the link as up
+ * until our BYE, and dial again at once, several times a second. */
 struct link *link_open(struct peers *p, const struct node_id *id, bool dialled)
 {
 	struct link *l = mem_zalloc(sizeof(*l));
+	struct peer_member peer;
 
 	l->peers = p;
 	l->id = *id;
@@ -279,7 +276,8 @@ struct link *link_open(struct peers *p, const struct node_id *id, bool dialled)
 	l->receiving = wire_context_create();
 	buf_init(&l->out, p->o.out_max * 2 + ANSWERS_MAX);
 	l->opened_ms = l->heard_ms = peers_now_ms(l->peers);
-	put_hello(l);
+	if (!p->o.host->member(p->o.host, id, &peer) || !peer.was_outdated)
+		put_hello(l);
 	return l;
 }
 
@@ -331,13 +329,7 @@ static void note_reach(struct link *l, struct wire_message *m)
 {
 	lane_set_unref(&l->reach);
 	l->reach = lane_set_ref(m->lanes);
-	if (l->version >= 2)
-		l->peers->o.host->reach(l->peers->o.host, l->slot, l->reach);
-}
-
-static unsigned format_max(const struct wire_hello *h)
-{
-	return h->version < 2 ? h->format : h->format_max;
+	l->peers->o.host->reach(l->peers->o.host, l->slot, l->reach);
 }
 
 /* What both sides know of each other from now on. */
@@ -347,15 +339,11 @@ static void note_hello(struct link *l, struct wire_message *m)
 	struct peers_host *host = l->peers->o.host;
 	struct peer_member me;
 
-	l->version = h->version < l->peers->o.version ? h->version : l->peers->o.version;
-	l->lane = h->version < 2 ? l->member.lane : h->lane;
-	l->format_max = format_max(h);
+	l->lane = h->lane;
 	l->thin = l->member.thin = h->thin;
 	l->has_references = l->member.takes_references =
-		l->version >= WIRE_VERSION_BODIES && !l->thin && !l->thin_told && !l->member.limited &&
+		!l->thin && !l->thin_told && !l->member.limited &&
 		!(host->member(host, &l->peers->o.me, &me) && me.limited);
-	wire_speak(l->sending, l->version);
-	wire_speak(l->receiving, l->version);
 	if (l->thin)
 		wire_name_messages(l->sending);
 }
@@ -370,23 +358,46 @@ static void check_own_lane(struct link *l)
 		link_end(l, true, "this node is switching to another UID range and reconnects");
 }
 
+/* A link needs our version and format (P4).  A rescue connection takes no states: it has no directory, and says format 1. */
+static enum peer_release release_of(const struct wire_hello *h)
+{
+	const bool is_rescue = h->format == 1 && oid_is_none(&h->directory);
+
+	if (h->version_least > WIRE_VERSION || h->format > FORMAT_MAX)
+		return PEER_IS_TOO_NEW;
+	if (h->version < WIRE_VERSION || (h->format < FORMAT_MAX && !is_rescue))
+		return PEER_IS_OUTDATED;
+	return PEER_IS_COMPATIBLE;
+}
+
+/* Both nodes show this text, so it names them. */
+static void refuse_release(struct link *l, const struct wire_hello *h)
+{
+	struct peers_host *host = l->peers->o.host;
+	struct peer_member me;
+	const char *own_name = host->member(host, &l->peers->o.me, &me) ? me.name : "this node";
+
+	if (l->release == PEER_IS_OUTDATED)
+		link_end(l, true, UPGRADE, l->member.name, h->version, h->format, own_name, WIRE_VERSION, FORMAT_MAX);
+	else
+		link_end(l, true, UPGRADE, own_name, WIRE_VERSION, FORMAT_MAX, l->member.name, h->version, h->format);
+}
+
 static void take_hello(struct link *l, struct wire_message *m)
 {
 	const struct wire_hello *h = &m->hello;
 	struct peers *p = l->peers;
 	struct link *before = peers_link(p, &l->id);
 
+	l->release = release_of(h);
+	if (!l->has_sent_hello && l->release != PEER_IS_OUTDATED)
+		put_hello(l);
 	if (l->slot != SLOT_NONE) {
 		link_end(l, true, "duplicate HELLO");
-	} else if (h->version < WIRE_VERSION_LEAST || h->version_least > p->o.version || h->format > p->o.format_max) {
-		link_end(l, true,
-			 "this node supports protocol versions %u to %u and format %u, yours %u to %u and %u: "
-			 "upgrade the older node",
-			 WIRE_VERSION_LEAST, p->o.version, p->o.format_max, h->version_least, h->version, h->format);
 	} else if (!p->o.host->member(p->o.host, &l->id, &l->member)) {
 		link_end(l, true, "the node is not a member of this cluster");
-	} else if (format_max(h) < l->member.format) {
-		link_end(l, true, TOO_OLD, l->member.format, format_max(h));
+	} else if (l->release != PEER_IS_COMPATIBLE) {
+		refuse_release(l, h);
 	} else if (before && yields(l, before)) {
 		link_end(l, true, "a link already exists%s",
 			 peers_now_ms(l->peers) - before->opened_ms < BOTH_DIAL_MS && before->n_replaced < REPLACED_MAX
@@ -518,7 +529,7 @@ static void take_user(struct link *l, struct wire_message *m)
 	r = replica_message_create(m->type, m->type == WIRE_STEPS ? &m->steps.result : &m->commit);
 	r->want = m->want;
 	r->complete = m->complete;
-	r->partial = m->partial || l->version < WIRE_VERSION_BODIES;
+	r->partial = m->partial;
 	if (m->type == WIRE_ACK) {
 		copy_check_note_ack(l, m->ref);
 		handover_note_ack(l, m);
@@ -646,13 +657,13 @@ bool link_take(struct link *l, struct buf *in)
 
 /* From keepers. ------------------------------------------------------------------------------------------------------ */
 
-/* Nobody depends on it: a link that lags goes without, and so does an older node that took the place of another. */
+/* Nobody depends on it: a link that lags goes without. */
 static void send_others(struct link *l, struct view user, const struct replica_message *m)
 {
 	uint8_t bits[WIRE_LANES_MAX / 8];
 	struct view text = bits_of_lanes(l->reach_told, m->lanes, bits);
 
-	if (l->version >= 2 && l->out.len < l->peers->o.out_max)
+	if (l->out.len < l->peers->o.out_max)
 		link_put(l, &(struct wire_message){ .type = WIRE_OTHERS, .ref = user, .commit = m->commit, .text = text });
 }
 
@@ -719,8 +730,6 @@ void peers_directory_moved(struct peers *p)
 		digest_directory_moved(l);
 		if (!p->o.host->member(p->o.host, &l->id, &l->member))
 			link_end(l, true, NO_MEMBER);
-		else if (l->format_max < l->member.format)
-			link_end(l, true, TOO_OLD, l->member.format, l->format_max);
 		else if (l->member.n_leavers != n_leavers)
 			link_end(l, true, "a user of the laptop has left or returned, so the nodes reconnect");
 		check_own_lane(l);

@@ -150,8 +150,7 @@ void link_show_progress(struct link *l, int64_t now)
 {
 	const bool is_storing = is_storing_mail(l, now);
 
-	if (l->version < WIRE_VERSION_BODIES || !(is_storing || is_receiving_mail(l)) ||
-	    objstore_is_read_only(l->peers->o.store)) {
+	if (l->slot == SLOT_NONE || !(is_storing || is_receiving_mail(l)) || objstore_is_read_only(l->peers->o.store)) {
 		l->shown_ms = 0;
 	} else if (!l->shown_ms) {
 		l->shown_ms = now;

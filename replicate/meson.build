@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mime', 'merge']
 public = ['account_copy.h', 'backlog.h', 'columns.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h',
   'hold_walk.h', 'keeper.h', 'keeper_limited.h', 'link_activity.h', 'membership.h', 'partial.h', 'peers.h', 'projections.h',
-  'mover.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h',
+  'mover.h', 'peer_release.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h',
   'keeper_purges.h']
 
 replicate = static_library('replicate',

@@ -22,14 +22,14 @@
 enum mark {
 	MARK_MAILBOX = 1, /* another than the last op's that has one */
 	MARK_TIME = 2,    /* another than the last op's */
-	MARK_MAKER = 4,   /* lane and node, and in version 1 reachable lanes, are not all the last op's */
+	MARK_MAKER = 4,   /* lane and node are not both the last op's */
 	MARK_NOTE = 8,
 	MARK_NAME = 16,
 	MARK_KEYWORDS = 32,
-	MARK_PLACES = 32, /* of `deliver`, version 9: each message has a mailbox of its own */
+	MARK_PLACES = 32, /* of `deliver`: each message has a mailbox of its own */
 	MARK_SINCE = 64, /* of `flags`: if_unchanged; … */
-	MARK_ASKED = 64, /* … of ops that bring messages in, version 2: a lane that can be asked for UIDs */
-	MARK_ON = 128,   /* `on` itself, nothing follows; version 1: of `subscribe` alone */
+	MARK_ASKED = 64, /* … of ops that bring messages in: a lane that can be asked for UIDs */
+	MARK_ON = 128,   /* `on` itself, nothing follows */
 };
 
 enum field {
@@ -45,7 +45,7 @@ enum field {
 	HAS_MESSAGES = 512,
 	HAS_ON = 1024,
 	HAS_ASKED = 2048,
-	HAS_KEEPS = 4096, /* `on`, since version 2 */
+	HAS_KEEPS = 4096, /* `on` */
 	HAS_BEFORE = 8192,
 	HAS_BLOBS = 16384,
 	HAS_EDITS = 32768,
@@ -80,37 +80,26 @@ static const unsigned kind_fields[] = {
 };
 #define KINDS (sizeof(kind_fields) / sizeof(kind_fields[0]))
 
-/* Version 1 knows no more. */
-#define KINDS_1 (OP_SHARE + 1u)
-#define LANES_1 16u
-
 /* Kinds are sent by their numbers: new ones come last. */
 _Static_assert(OP_DELIVER == 0 && OP_FLAGS == 4 && OP_RENAME == 8 && OP_FIRST == 12 && OP_SHARE == 14,
 	       "the numbers of ops are part of the protocol");
 
-/* Whether the version can tell it.  Version 2 names one reachable lane: home_apply asks for no other (op_keep_asked).
- */
-static bool is_known_to(unsigned version, const struct op *op)
+/* A step names at most one reachable lane: home_apply asks for no other (op_keep_asked). */
+static bool lanes_fit(const struct op *op)
 {
 	unsigned n = op->reachable ? op->reachable->n : 0;
 
-	if (version < WIRE_VERSION_BODIES && step_is_extended(op))
-		return false;
-	if (version < 2)
-		return op->kind < KINDS_1 && !op->run.id && !(op->on && kind_fields[op->kind] & HAS_KEEPS) && op->lane < LANES_1 &&
-		       op->writer < LANES_1 && (n == 0 || op->reachable->at[n - 1] < LANES_1);
 	return op->lane <= WIRE_LANE_MAX && op->writer <= WIRE_LANE_MAX &&
 	       (n == 0 || (n == 1 && op->reachable->at[0] <= WIRE_LANE_MAX));
 }
 
 /* Marks that an op with these fields may have. */
-static unsigned marks_allowed(unsigned version, unsigned fields)
+static unsigned marks_allowed(unsigned fields)
 {
 	return MARK_TIME | MARK_MAKER | MARK_NOTE | (fields & HAS_MAILBOX ? MARK_MAILBOX : 0u) |
 	       (fields & HAS_NAME ? MARK_NAME : 0u) | (fields & HAS_FLAGS ? MARK_KEYWORDS | MARK_SINCE : 0u) |
-	       (fields & HAS_ON || (fields & HAS_KEEPS && version >= 2) ? MARK_ON : 0u) |
-	       (fields & HAS_ASKED && version >= 2 ? MARK_ASKED : 0u) |
-	       (fields & HAS_PLACES && version >= WIRE_VERSION_BODIES ? MARK_PLACES : 0u);
+	       (fields & (HAS_ON | HAS_KEEPS) ? MARK_ON : 0u) | (fields & HAS_ASKED ? MARK_ASKED : 0u) |
+	       (fields & HAS_PLACES ? MARK_PLACES : 0u);
 }
 
 static size_t name_max(enum op_kind kind)
@@ -122,8 +111,7 @@ static bool same_maker(const struct wire_context *c, const struct op *op)
 {
 	const struct recent *recent = &c->recent;
 
-	return recent->lane == op->lane && (c->version >= 2 || recent->reachable == lane_set_bits(op->reachable)) &&
-	       view_equal(view_of(recent->node.at, recent->node.len), op->node);
+	return recent->lane == op->lane && view_equal(view_of(recent->node.at, recent->node.len), op->node);
 }
 
 /* What the next op is told by. */
@@ -137,7 +125,6 @@ static void remember(struct wire_context *c, const struct op *op, unsigned field
 		recent->uid = op->uids[op->n_uids - 1].last;
 	recent->time = op->time;
 	recent->lane = op->lane;
-	recent->reachable = c->version < 2 ? (uint16_t)lane_set_bits(op->reachable) : 0;
 	recent->node.len = (uint8_t)op->node.len;
 	if (op->node.len)
 		memcpy(recent->node.at, op->node.at, op->node.len);
@@ -170,7 +157,7 @@ static unsigned marks_of(const struct wire_context *c, const struct op *op, unsi
 		marks |= MARK_ON;
 	if (fields & HAS_ASKED && op->reachable)
 		marks |= MARK_ASKED;
-	return marks & marks_allowed(c->version, fields);
+	return marks & marks_allowed(fields);
 }
 
 static void put_keywords(struct buf *b, const struct view *keywords, unsigned n)
@@ -219,20 +206,15 @@ static void put_flagging(struct buf *b, const struct op *op, unsigned marks)
 		code_put_varint(b, op->unchanged_since);
 }
 
-/* The attachment of a record is never promised. */
-static bool may_name_messages(const struct wire_context *c, const struct op *op)
+/* The attachment of a record is never promised, nor sealed. */
+static bool may_name_messages(const struct op *op)
 {
-	return c->version >= 5 && op->kind != OP_RECORD;
+	return op->kind != OP_RECORD;
 }
 
 bool op_code_lacks_body(const struct op_message *m)
 {
 	return m->parts ? m->parts->is_promised : m->promised;
-}
-
-static bool may_seal_messages(const struct wire_context *c, const struct op *op)
-{
-	return c->version >= 8 && op->kind != OP_RECORD;
 }
 
 static void put_name(struct buf *b, const struct blob *blob)
@@ -266,7 +248,7 @@ static void put_messages(struct wire_context *c, struct buf *b, const struct op 
 	code_put_varint(b, op->n_messages);
 	for (unsigned i = 0; i < op->n_messages && buf_fits(b); i++) {
 		const struct op_message *m = &op->messages[i];
-		bool named = c->names_messages && may_name_messages(c, op);
+		bool named = c->names_messages && may_name_messages(op);
 		const struct blob *body = m->parts ? m->parts->pieces[0] : m->blob;
 
 		code_put_signed(b, code_delta(m->date, op->time));
@@ -275,7 +257,7 @@ static void put_messages(struct wire_context *c, struct buf *b, const struct op 
 			put_reference(b, m);
 			continue;
 		}
-		b->refused |= m->parts && !may_seal_messages(c, op);
+		b->refused |= m->parts && !may_name_messages(op);
 		buf_putc(b, (uint8_t)((m->flags & FLAGS_SYSTEM) | (named ? MESSAGE_NAMED : 0) | (m->parts ? MESSAGE_SEALED : 0)));
 		put_keywords(b, m->keywords, m->n_keywords);
 		if (m->parts) {
@@ -300,17 +282,6 @@ static void put_blobs(struct buf *b, const struct op *op)
 		code_put_id(b, &op->blobs[i]);
 }
 
-static void put_maker(struct wire_context *c, struct buf *b, const struct op *op)
-{
-	if (c->version >= 2) {
-		context_put_node(c, b, op->lane, op->node);
-		return;
-	}
-	buf_putc(b, (uint8_t)op->lane);
-	code_put_varint(b, lane_set_bits(op->reachable));
-	context_put_node(c, b, 0, op->node);
-}
-
 static void put_marked(struct wire_context *c, struct buf *b, const struct op *op, unsigned marks, unsigned fields)
 {
 	if (marks & MARK_MAILBOX)
@@ -318,7 +289,7 @@ static void put_marked(struct wire_context *c, struct buf *b, const struct op *o
 	if (marks & MARK_TIME)
 		code_put_signed(b, code_delta(op->time, c->recent.time));
 	if (marks & MARK_MAKER)
-		put_maker(c, b, op);
+		context_put_node(c, b, op->lane, op->node);
 	if (marks & MARK_NOTE)
 		code_put_text(b, op->note, OP_NOTE_MAX);
 	if (marks & MARK_NAME)
@@ -331,7 +302,7 @@ void op_code_put(struct wire_context *c, struct buf *b, const struct op *op)
 {
 	unsigned fields, marks;
 
-	if (!is_known_to(c->version, op)) {
+	if (!lanes_fit(op)) {
 		b->refused = true;
 		return;
 	}
@@ -499,14 +470,13 @@ static void take_messages(struct wire_context *c, struct reader *r, struct op *o
 
 	for (unsigned i = 0; i < n && !r->bad; i++) {
 		int64_t date = code_apply_delta(op->time, code_take_signed(r));
-		unsigned flags = code_take_octet(r, FLAGS_SYSTEM | (may_name_messages(c, op) ? MESSAGE_NAMED : 0) |
-							    (may_seal_messages(c, op) ? MESSAGE_SEALED : 0) |
-							    (c->version >= WIRE_VERSION_BODIES ? MESSAGE_REFERENCE : 0));
+		unsigned flags = code_take_octet(r, FLAGS_SYSTEM | MESSAGE_REFERENCE |
+							    (may_name_messages(op) ? MESSAGE_NAMED | MESSAGE_SEALED : 0));
 		unsigned n_keywords = take_keywords(r, keywords);
 		struct parts *parts = NULL;
 		struct blob *blob;
 
-		if (flags & (MESSAGE_NAMED | MESSAGE_SEALED) && !may_name_messages(c, op))
+		if (flags & (MESSAGE_NAMED | MESSAGE_SEALED) && !may_name_messages(op))
 			reader_refuse(r, "a record's attachment is only named");
 		if (flags & MESSAGE_REFERENCE)
 			blob = take_reference(r, flags, &parts);
@@ -543,22 +513,14 @@ static void take_blobs(struct reader *r, struct op *op)
 		op->blobs[i] = code_take_id(r);
 }
 
-static uint32_t take_lane(const struct wire_context *c, struct reader *r)
+static uint32_t take_lane(struct reader *r)
 {
-	return (uint32_t)code_take_varint(r, c->version < 2 ? LANES_1 - 1 : WIRE_LANE_MAX);
+	return (uint32_t)code_take_varint(r, WIRE_LANE_MAX);
 }
 
 static void take_maker(struct wire_context *c, struct reader *r, struct op *op)
 {
-	uint32_t lane;
-
-	if (c->version < 2) {
-		op->lane = take_lane(c, r);
-		op->reachable = lane_set_of_bits(code_take_varint(r, UINT16_MAX));
-	}
-	op->node = arena_copy(&op->arena, context_take_node(c, r, &lane));
-	if (c->version >= 2)
-		op->lane = lane;
+	op->node = arena_copy(&op->arena, context_take_node(c, r, &op->lane));
 	if (same_maker(c, op))
 		reader_refuse(r, "an unnecessary mark");
 }
@@ -578,7 +540,6 @@ static void take_marked(struct wire_context *c, struct reader *r, struct op *op,
 		take_maker(c, r, op);
 	} else {
 		op->lane = recent->lane;
-		op->reachable = lane_set_of_bits(recent->reachable);
 		op->node = arena_copy(&op->arena, view_of(recent->node.at, recent->node.len));
 	}
 	if (marks & MARK_NOTE)
@@ -587,7 +548,7 @@ static void take_marked(struct wire_context *c, struct reader *r, struct op *op,
 		op->name = take_text(r, &op->arena, name_max(op->kind));
 	op->on = marks & MARK_ON;
 	if (marks & MARK_ASKED && fields & HAS_ASKED)
-		op->reachable = lane_set_create(&(uint32_t){ take_lane(c, r) }, 1);
+		op->reachable = lane_set_create(&(uint32_t){ take_lane(r) }, 1);
 }
 
 static void take_fields(struct wire_context *c, struct reader *r, struct op *op, unsigned marks, unsigned fields)
@@ -606,7 +567,7 @@ static void take_fields(struct wire_context *c, struct reader *r, struct op *op,
 	if (fields & HAS_VALUE)
 		op->value = arena_copy(&op->arena, code_take_text(r, SETTING_LEN_MAX));
 	if (fields & HAS_WRITER)
-		op->writer = take_lane(c, r);
+		op->writer = take_lane(r);
 	if (fields & HAS_BEFORE)
 		op->before = code_apply_delta(op->time, code_take_signed(r));
 	if (fields & HAS_BLOBS)
@@ -634,7 +595,7 @@ static void take_run(struct reader *r, struct run_start *run)
 
 struct op *op_code_take(struct wire_context *c, struct reader *r, struct view author)
 {
-	uint8_t first = code_take_octet(r, c->version < 2 ? KINDS_1 : KINDS + KIND_IN_RUN), marks = code_take_octet(r, UINT8_MAX);
+	uint8_t first = code_take_octet(r, KINDS + KIND_IN_RUN), marks = code_take_octet(r, UINT8_MAX);
 	unsigned kind = first & ~KIND_IN_RUN;
 	unsigned fields;
 	struct op *op;
@@ -644,7 +605,7 @@ struct op *op_code_take(struct wire_context *c, struct reader *r, struct view au
 	if (r->bad)
 		return NULL;
 	fields = kind_fields[kind - 1];
-	if (marks & ~marks_allowed(c->version, fields)) {
+	if (marks & ~marks_allowed(fields)) {
 		reader_refuse(r, "a mark that the op cannot have");
 		return NULL;
 	}

@@ -13,10 +13,6 @@ struct peers *peers_create(const struct peers_options *o)
 		p->o.out_max = PEER_OUT_MAX_DEFAULT;
 	if (!p->o.held_max)
 		p->o.held_max = FETCH_HELD_MAX;
-	if (!p->o.version)
-		p->o.version = WIRE_VERSION;
-	if (!p->o.format_max)
-		p->o.format_max = FORMAT_MAX;
 	arena_init(&p->hold_names);
 	hold_policy_init(&p->hold);
 	if (o->hold)

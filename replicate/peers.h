@@ -8,7 +8,8 @@
  *  (P1) A link that lags costs a fixed amount of memory: past a part of it users' heads are told alone, past all of it the link
  *       ends.
  *  (P2) Whatever a peer sends is bounded before it is kept, and believed only by its hash.
- *  (P3) One link a pair of nodes; of two the one that the node with the lesser id dialled stays, of two alike the newer. */
+ *  (P3) One link a pair of nodes; of two the one that the node with the lesser id dialled stays, of two alike the newer.
+ *  (P4) A link needs WIRE_VERSION and FORMAT_MAX.  A node of another release is partitioned until one of the two is upgraded. */
 #ifndef REPLICATE_PEERS_H
 #define REPLICATE_PEERS_H
 
@@ -20,6 +21,7 @@
 #include "replicate/fetched.h"
 #include "replicate/hold.h"
 #include "replicate/link_activity.h"
+#include "replicate/peer_release.h"
 #include "replicate/query.h"
 #include "replicate/replica.h"
 
@@ -36,6 +38,7 @@ struct peer_member {
 	char name[NODE_NAME_MAX + 1];
 	bool thin; /* in link_up: as its HELLO says, which holds for as long as the link lasts */
 	bool takes_references; /* in link_up: steps to it may refer to their messages (step_bodies.h) */
+	bool was_outdated; /* its last HELLO was PEER_IS_OUTDATED */
 	unsigned n_leavers; /* among the users of a limited member (mailbox/thin/leaver.h) */
 };
 
@@ -45,8 +48,7 @@ struct peers_host {
 	/* To all keepers. */
 	void (*link_up)(struct peers_host *h, unsigned slot, const struct node_id *id, const struct peer_member *m);
 	void (*link_down)(struct peers_host *h, unsigned slot);
-	/* `slot` PEERS_MAX: the lanes that can be asked for UIDs.  Else: those of the nodes with which the peer there is linked, if it
-	 * speaks version 2.  Lent. */
+	/* `slot` PEERS_MAX: the lanes that can be asked for UIDs.  Else: those of the nodes with which the peer there is linked.  Lent. */
 	void (*reach)(struct peers_host *h, unsigned slot, struct lane_set *lanes);
 	void (*compared)(struct peers_host *h, unsigned slot); /* it holds all users, and has told of all heads that differ */
 	/* To one user's, which is loaded if need be. */
@@ -73,8 +75,6 @@ struct peers_options {
 	int64_t patience_ms; /* how long another node that steps in for one that was lost is left alone with it */
 	size_t held_max;     /* 0: FETCH_HELD_MAX; less, that a test sees more of it */
 	bool as_is;          /* nothing is deflated: for many nodes in one process */
-	unsigned version;    /* 0: WIRE_VERSION; less, to be as an older node is */
-	unsigned format_max; /* 0: FORMAT_MAX; lower to emulate an older node */
 	struct projections *projections; /* for limited peers; NULL: they get refs/cluster itself */
 	struct facts *facts; /* told in passing; NULL: none are */
 	struct clock_trust *trust; /* is told the peers' clocks; may be NULL */
@@ -122,11 +122,10 @@ bool link_is_over(const struct link *l);
 const char *link_why(const struct link *l);
 const struct node_id *link_id(const struct link *l);
 unsigned link_slot(const struct link *l); /* PEERS_MAX: not greeted yet */
-/* As the peer greeted: the version of the protocol that both speak, the lane that it works with (of version 1: as the directory
- * has it), and the highest format of trees that it can read.  0: not greeted yet. */
-unsigned link_version(const struct link *l);
+/* The lane that the peer works with, as it greeted; 0: not greeted yet. */
 uint32_t link_lane(const struct link *l);
-unsigned link_format_max(const struct link *l);
+/* What the peer's HELLO has shown.  Unless it is PEER_IS_COMPATIBLE, the link has ended. */
+enum peer_release link_peer_release(const struct link *l);
 /* True if the peer's HELLO says that it is thin. */
 bool link_is_thin(const struct link *l);
 /* Asks of how many users the peer lacks messages; link_lacking is true once it has answered that. */
@@ -154,7 +153,7 @@ bool peers_any_compared(const struct peers *p); /* … and has told of all heads
 struct link_stats {
 	int64_t opened_ms, heard_ms; /* steady */
 	int64_t rtt_us;              /* -1: not known */
-	int64_t clock_ahead_s;       /* the peer's clock, before ours; 0 also if the peer is too old to tell */
+	int64_t clock_ahead_s;       /* the peer's clock, before ours */
 	uint64_t fetches, fills;     /* users that are still to come */
 	uint64_t fill_messages, fill_octets;
 	uint64_t unconfirmed; /* users whose head of the comparison the peer has not answered: it may still lack them */

@@ -233,11 +233,11 @@ struct link {
 	} directories;
 	int64_t directory_ms;     /* … steady: when it was last told, or fetched */
 	struct oid directory_told; /* what it knows of ours */
-	unsigned version;         /* that both speak; 0: not greeted yet, as the next two */
+	enum peer_release release;
+	bool has_sent_hello;
 	uint32_t lane;            /* that the peer works with, as it said */
 	uint32_t lane_told;       /* with which this node worked when it greeted */
 	bool thin, thin_told;     /* the peer is thin; this node was when it greeted */
-	unsigned format_max;      /* the highest format of trees that it reads */
 	struct lane_set *reach;   /* lanes that the peer is linked with */
 	struct lane_set *reach_told; /* what it knows of ours */
 	bool dismissed;           /* the peer has ended it, as this node is no member */

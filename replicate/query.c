@@ -30,8 +30,6 @@ static enum fail send_query(struct link *l, const struct peer_query *q, struct f
 {
 	if (!l || l->over)
 		return fail_with(why, FAIL_LATER, "it is not connected");
-	if (l->version < QUERY_WIRE_VERSION)
-		return fail_with(why, FAIL_REFUSED, "it runs an older release; upgrade it");
 	if (is_lagging(l))
 		return fail_with(why, FAIL_LATER, BUSY);
 	link_put(l, &(struct wire_message){

@@ -12,7 +12,6 @@
 #include "lib/base/fail.h"
 #include "mailbox/nodes.h"
 
-#define QUERY_WIRE_VERSION   7u
 #define QUERY_KIND_MAX       32u         /* bytes; ours, like the rest */
 #define QUERY_REQUEST_MAX    (64u << 10) /* bytes */
 #define QUERY_ANSWER_MAX     (1u << 20)  /* bytes */

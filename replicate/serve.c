@@ -134,7 +134,7 @@ static void put_answer(struct link *l, const struct serving *s)
 	unsigned first = 0;
 
 	for (unsigned i = 0; i < s->n_objects; i++) {
-		s->objects[i].is_unavailable = s->objects[i].lacking && !s->access && link_format_max(l) >= FORMAT_COLD &&
+		s->objects[i].is_unavailable = s->objects[i].lacking && !s->access &&
 					       objstore_is_cold(s->peers->o.store, &s->objects[i].id);
 		octets += s->objects[i].octets.len + 64;
 		if (i + 1 < s->n_objects && octets + s->objects[i + 1].octets.len < WIRE_PIECE_MAX &&

@@ -18,6 +18,11 @@
 
 /* Hello and small ones. -------------------------------------------------------------------------------------------- */
 
+bool wire_hello_has_our_version(const struct wire_hello *h)
+{
+	return h->version_least <= WIRE_VERSION && WIRE_VERSION <= h->version;
+}
+
 static void put_hello(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
 	const struct wire_hello *h = &m->hello;
@@ -27,38 +32,30 @@ static void put_hello(struct wire_context *c, struct buf *b, const struct wire_m
 	code_put_varint(b, h->version_least);
 	code_put_varint(b, h->format);
 	code_put_id(b, &h->directory);
-	code_put_varint(b, (uint16_t)lane_set_bits(m->lanes));
-	if (h->version < 2)
-		return;
+	code_put_varint(b, (uint16_t)lane_set_bits(m->lanes)); /* redundant, but release 1.1 checks it */
 	code_put_lanes(b, m->lanes);
 	code_put_varint(b, h->lane);
 	code_put_varint(b, h->format_max);
-	if (h->version >= 5)
-		buf_putc(b, h->thin);
+	buf_putc(b, h->thin);
 }
 
 static void take_hello(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
 	struct wire_hello *h = &m->hello;
-	uint64_t low;
 
 	(void)c;
 	h->version = (unsigned)code_take_varint(r, UINT32_MAX);
 	h->version_least = (unsigned)code_take_varint(r, h->version);
 	h->format = (unsigned)code_take_varint(r, UINT32_MAX);
 	h->directory = code_take_id(r);
-	low = code_take_varint(r, UINT16_MAX);
-	if (h->version < 2) {
-		m->lanes = lane_set_of_bits(low);
-	} else {
+	if (wire_hello_has_our_version(h)) {
+		(void)code_take_varint(r, UINT16_MAX);
 		m->lanes = code_take_lanes(r);
 		h->lane = (uint32_t)code_take_varint(r, WIRE_LANE_MAX);
 		h->format_max = (unsigned)code_take_varint(r, UINT32_MAX);
-		h->thin = h->version >= 5 && code_take_octet(r, 1);
-		if ((uint16_t)lane_set_bits(m->lanes) != low)
-			reader_refuse(r, "it names other lanes to older versions");
+		h->thin = code_take_octet(r, 1);
 	}
-	r->rest = VIEW_NONE; /* what later versions say more */
+	r->rest = VIEW_NONE; /* what other versions say more */
 }
 
 static void put_bye(struct wire_context *c, struct buf *b, const struct wire_message *m)
@@ -73,62 +70,49 @@ static void take_bye(struct wire_context *c, struct reader *r, struct wire_messa
 	m->text = arena_copy(&m->arena, code_take_text(r, FAILURE_TEXT_MAX));
 }
 
-static void put_clock(struct wire_context *c, struct buf *b, const struct wire_message *m)
-{
-	if (c->version >= 4)
-		code_put_varint(b, m->clock_s);
-}
-
-static void take_clock(struct wire_context *c, struct reader *r, struct wire_message *m)
-{
-	m->clock_s = c->version >= 4 ? code_take_varint(r, UINT64_MAX) : 0;
-}
-
 static void put_ping(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
+	(void)c;
 	code_put_varint(b, m->number);
-	put_clock(c, b, m);
+	code_put_varint(b, m->clock_s);
 }
 
 static void take_ping(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
+	(void)c;
 	m->number = code_take_varint(r, UINT64_MAX);
-	take_clock(c, r, m);
+	m->clock_s = code_take_varint(r, UINT64_MAX);
 }
 
 static void put_reach(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	if (c->version < 2)
-		code_put_varint(b, (uint16_t)lane_set_bits(m->lanes));
-	else
-		code_put_lanes(b, m->lanes);
+	(void)c;
+	code_put_lanes(b, m->lanes);
 }
 
 static void take_reach(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	m->lanes = c->version < 2 ? lane_set_of_bits(code_take_varint(r, UINT16_MAX)) : code_take_lanes(r);
+	(void)c;
+	m->lanes = code_take_lanes(r);
 }
 
 static void put_pong(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
+	(void)c;
 	code_put_varint(b, m->number);
 	code_put_varint(b, m->lacking);
-	put_clock(c, b, m);
+	code_put_varint(b, m->clock_s);
 }
 
 static void take_pong(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
+	(void)c;
 	m->number = code_take_varint(r, UINT64_MAX);
 	m->lacking = code_take_varint(r, UINT64_MAX);
-	take_clock(c, r, m);
+	m->clock_s = code_take_varint(r, UINT64_MAX);
 }
 
-/* From version 6 on, the buckets are packed: most are empty unless there are hundreds of users. */
-static bool is_packed(const struct wire_context *c, const struct wire_digest *d)
-{
-	return c->version >= 6 && d->level == 1;
-}
-
+/* The buckets are packed: most are empty unless there are hundreds of users. */
 static void put_digest(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
 	unsigned n = m->digest.level ? WIRE_BUCKETS : 1;
@@ -138,7 +122,7 @@ static void put_digest(struct wire_context *c, struct buf *b, const struct wire_
 	buf_putc(b, (uint8_t)m->digest.level);
 	for (unsigned i = 0; i < n; i++)
 		sums[i] = htole64(m->digest.sums[i]);
-	if (is_packed(c, &m->digest))
+	if (m->digest.level)
 		context_put_packed(c, b, view_of(sums, n * sizeof(sums[0])));
 	else
 		buf_put(b, view_of(sums, n * sizeof(sums[0])));
@@ -151,7 +135,7 @@ static void take_digest(struct wire_context *c, struct reader *r, struct wire_me
 
 	m->digest.level = code_take_octet(r, 1);
 	len = (m->digest.level ? WIRE_BUCKETS : 1) * sizeof(uint64_t);
-	sums = is_packed(c, &m->digest) ? context_take_packed(c, r, len) : code_take_octets(r, len);
+	sums = m->digest.level ? context_take_packed(c, r, len) : code_take_octets(r, len);
 	for (size_t i = 0; i < sums.len / sizeof(uint64_t); i++)
 		m->digest.sums[i] = get_le64(sums.at + i * sizeof(uint64_t));
 }
@@ -164,9 +148,9 @@ static void put_head(struct wire_context *c, struct buf *b, const struct wire_me
 	code_put_id(b, &m->commit);
 	if (m->type == WIRE_HEAD)
 		buf_putc(b, m->want);
-	else if (m->type == WIRE_ACK && m->complete && c->version >= 5)
+	else if (m->type == WIRE_ACK && m->complete)
 		buf_putc(b, ACK_COMPLETE);
-	else if (m->type == WIRE_ACK && m->partial && c->version >= WIRE_VERSION_BODIES)
+	else if (m->type == WIRE_ACK && m->partial)
 		buf_putc(b, ACK_PARTIAL);
 }
 
@@ -176,37 +160,33 @@ static void take_head(struct wire_context *c, struct reader *r, struct wire_mess
 	m->commit = code_take_id(r);
 	if (m->type == WIRE_HEAD)
 		m->want = code_take_octet(r, 1);
-	m->complete = m->type == WIRE_ACK && c->version >= 5 && r->rest.len > 0 && r->rest.at[0] == ACK_COMPLETE &&
+	m->complete = m->type == WIRE_ACK && r->rest.len > 0 && r->rest.at[0] == ACK_COMPLETE &&
 		      code_take_octet(r, ACK_COMPLETE);
-	m->partial = m->type == WIRE_ACK && c->version >= WIRE_VERSION_BODIES && !m->complete && r->rest.len > 0 &&
+	m->partial = m->type == WIRE_ACK && !m->complete && r->rest.len > 0 &&
 		     r->rest.at[0] == ACK_PARTIAL && code_take_octet(r, ACK_PARTIAL);
 }
 
 static void put_others(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	b->refused |= c->version < 2;
 	put_head(c, b, m);
 	code_put_text(b, m->text, WIRE_LANES_MAX / 8);
 }
 
 static void take_others(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	if (c->version < 2)
-		reader_refuse(r, "it has an unsupported version");
 	take_head(c, r, m);
 	m->text = arena_copy(&m->arena, code_take_text(r, WIRE_LANES_MAX / 8));
 }
 
 static void put_facts(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	b->refused |= c->version < 3;
+	(void)c;
 	code_put_text(b, m->text, FACTS_FRAME_MAX);
 }
 
 static void take_facts(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	if (c->version < 3)
-		reader_refuse(r, "it has an unsupported version");
+	(void)c;
 	m->text = arena_copy(&m->arena, code_take_text(r, FACTS_FRAME_MAX));
 }
 
@@ -214,7 +194,7 @@ static void take_facts(struct wire_context *c, struct reader *r, struct wire_mes
 
 static void put_query(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	b->refused |= c->version < QUERY_WIRE_VERSION;
+	(void)c;
 	code_put_varint(b, m->number);
 	code_put_text(b, m->kind, QUERY_KIND_MAX);
 	code_put_text(b, m->text, QUERY_REQUEST_MAX);
@@ -222,8 +202,7 @@ static void put_query(struct wire_context *c, struct buf *b, const struct wire_m
 
 static void take_query(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	if (c->version < QUERY_WIRE_VERSION)
-		reader_refuse(r, "it has an unsupported version");
+	(void)c;
 	m->number = code_take_varint(r, UINT64_MAX);
 	m->kind = arena_copy(&m->arena, code_take_text(r, QUERY_KIND_MAX));
 	m->text = arena_copy(&m->arena, code_take_text(r, QUERY_REQUEST_MAX));
@@ -231,7 +210,7 @@ static void take_query(struct wire_context *c, struct reader *r, struct wire_mes
 
 static void put_answer(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	b->refused |= c->version < QUERY_WIRE_VERSION || m->text.len > QUERY_ANSWER_MAX;
+	b->refused |= m->text.len > QUERY_ANSWER_MAX;
 	code_put_varint(b, m->number);
 	buf_putc(b, m->failed);
 	code_put_varint(b, m->text.len);
@@ -244,8 +223,6 @@ static void take_answer(struct wire_context *c, struct reader *r, struct wire_me
 	struct buf text;
 	size_t len;
 
-	if (c->version < QUERY_WIRE_VERSION)
-		reader_refuse(r, "it has an unsupported version");
 	m->number = code_take_varint(r, UINT64_MAX);
 	m->failed = code_take_octet(r, 1);
 	len = (size_t)code_take_varint(r, QUERY_ANSWER_MAX);
@@ -319,25 +296,24 @@ static void take_steps(struct wire_context *c, struct reader *r, struct wire_mes
 
 /* Objects. --------------------------------------------------------------------------------------------------------- */
 
-static void put_want(struct wire_context *c, struct buf *b, const struct wire_want *w)
+static void put_want(struct buf *b, const struct wire_want *w)
 {
 	code_put_id(b, &w->id);
-	code_put_varint(b, c->version < 5 ? w->from : w->from << FORM_BITS | w->form);
-	b->refused |= c->version < 5 && w->form != WANT_WHOLE;
+	code_put_varint(b, w->from << FORM_BITS | w->form);
 	if (w->form == WANT_RANGE)
 		code_put_varint(b, w->max);
 	if (w->form == WANT_DELTA)
 		code_put_id(b, &w->base);
 }
 
-static void take_want(struct wire_context *c, struct reader *r, struct wire_want *w)
+static void take_want(struct reader *r, struct wire_want *w)
 {
-	unsigned bits = c->version < 5 ? 0 : FORM_BITS, mask = (1u << bits) - 1;
+	const unsigned mask = (1u << FORM_BITS) - 1;
 	uint64_t both;
 
 	*w = (struct wire_want){ .id = code_take_id(r) };
-	both = code_take_varint(r, (uint64_t)OBJECT_LEN_MAX << bits | mask);
-	w->from = both >> bits;
+	both = code_take_varint(r, (uint64_t)OBJECT_LEN_MAX << FORM_BITS | mask);
+	w->from = both >> FORM_BITS;
 	w->form = (enum wire_form)(both & mask);
 	if (w->form == WANT_RANGE)
 		w->max = (uint32_t)code_take_varint(r, WIRE_PIECE_MAX);
@@ -349,11 +325,12 @@ static void take_want(struct wire_context *c, struct reader *r, struct wire_want
 
 static void put_wants(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
+	(void)c;
 	if (m->n == 0 || m->n > WIRE_WANTS_MAX)
 		b->refused = true;
 	code_put_varint(b, m->n);
 	for (unsigned i = 0; i < m->n && buf_fits(b); i++)
-		put_want(c, b, &m->wants[i]);
+		put_want(b, &m->wants[i]);
 }
 
 static unsigned take_some(struct reader *r)
@@ -367,10 +344,11 @@ static unsigned take_some(struct reader *r)
 
 static void take_wants(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
+	(void)c;
 	m->n = take_some(r);
 	m->wants = arena_alloc(&m->arena, m->n * sizeof(*m->wants));
 	for (unsigned i = 0; i < m->n && !r->bad; i++)
-		take_want(c, r, &m->wants[i]);
+		take_want(r, &m->wants[i]);
 }
 
 /* A piece has an octet at least, unless the object has none. */
@@ -381,7 +359,7 @@ static bool piece_is_good(const struct wire_object *o)
 }
 
 /* All of a piece but its bytes. */
-static void put_object(struct wire_context *c, struct buf *b, const struct wire_object *o)
+static void put_object(struct buf *b, const struct wire_object *o)
 {
 	code_put_id(b, &o->id);
 	if (o->lacking) {
@@ -390,18 +368,17 @@ static void put_object(struct wire_context *c, struct buf *b, const struct wire_
 	}
 	buf_putc(b, (uint8_t)(o->type | (o->is_delta ? TYPE_DELTA : 0)));
 	assert(piece_is_good(o));
-	b->refused |= c->version < 5 && o->is_delta;
 	code_put_varint(b, o->len);
 	code_put_varint(b, o->from);
 	code_put_varint(b, o->octets.len);
 }
 
-static void take_object(struct wire_context *c, struct reader *r, struct wire_object *o)
+static void take_object(struct reader *r, struct wire_object *o)
 {
 	uint8_t type;
 
 	*o = (struct wire_object){ .id = code_take_id(r) };
-	type = code_take_octet(r, c->version < 5 ? OBJECT_BLOB : TYPE_DELTA | OBJECT_BLOB);
+	type = code_take_octet(r, TYPE_DELTA | OBJECT_BLOB);
 	o->type = type & ~TYPE_DELTA;
 	o->is_unavailable = type == TYPE_UNAVAILABLE;
 	o->lacking = o->type == 0;
@@ -417,23 +394,22 @@ static void take_object(struct wire_context *c, struct reader *r, struct wire_ob
 		reader_refuse(r, "a delta is invalid");
 }
 
-/* From version 5 on, the bytes of all pieces follow their fields.  From version 6 on, those of trees come last. */
+/* The bytes of all pieces follow their fields, those of trees last. */
 enum section { SECTION_PLAIN, SECTION_TREES };
 
-static bool is_in(const struct wire_context *c, enum section section, const struct wire_object *o)
+static bool is_in(enum section section, const struct wire_object *o)
 {
-	return !o->lacking && (section == SECTION_TREES) == (c->version >= 6 && o->type == OBJECT_TREE && !o->is_delta);
+	return !o->lacking && (section == SECTION_TREES) == (o->type == OBJECT_TREE && !o->is_delta);
 }
 
 /* Runs of pieces are deflated together: headers and trees have much in common.  Returns the end of the section's run that
  * begins at `first`, and its bytes. */
-static unsigned end_of_run(const struct wire_context *c, const struct wire_message *m, enum section section, unsigned first,
-			   size_t *len)
+static unsigned end_of_run(const struct wire_message *m, enum section section, unsigned first, size_t *len)
 {
 	unsigned end = first;
 
 	for (*len = 0; end < m->n; end++) {
-		size_t more = is_in(c, section, &m->objects[end]) ? m->objects[end].octets.len : 0;
+		size_t more = is_in(section, &m->objects[end]) ? m->objects[end].octets.len : 0;
 
 		if (*len + more > WIRE_PIECE_MAX)
 			break;
@@ -450,8 +426,8 @@ static void put_runs(struct wire_context *c, struct buf *b, const struct wire_me
 	buf_init(&run, WIRE_PIECE_MAX);
 	for (unsigned i = 0; i < m->n && buf_fits(b);) {
 		buf_clear(&run);
-		for (unsigned end = end_of_run(c, m, section, i, &len); i < end; i++)
-			if (is_in(c, section, &m->objects[i]))
+		for (unsigned end = end_of_run(m, section, i, &len); i < end; i++)
+			if (is_in(section, &m->objects[i]))
 				buf_put(&run, m->objects[i].octets);
 		if (section == SECTION_PLAIN)
 			context_put_packed(c, b, buf_view(&run));
@@ -465,7 +441,7 @@ static void take_runs(struct wire_context *c, struct reader *r, struct wire_mess
 {
 	for (unsigned i = 0; i < m->n && !r->bad;) {
 		size_t len;
-		unsigned end = end_of_run(c, m, section, i, &len);
+		unsigned end = end_of_run(m, section, i, &len);
 		struct view run = VIEW_NONE;
 
 		if (section == SECTION_PLAIN)
@@ -475,7 +451,7 @@ static void take_runs(struct wire_context *c, struct reader *r, struct wire_mess
 		for (; i < end; i++) {
 			struct wire_object *o = &m->objects[i];
 
-			if (!is_in(c, section, o))
+			if (!is_in(section, o))
 				continue;
 			o->octets = view_sub(run, 0, o->octets.len);
 			run = view_from(run, o->octets.len);
@@ -488,32 +464,20 @@ static void put_objects(struct wire_context *c, struct buf *b, const struct wire
 	if (m->n == 0 || m->n > WIRE_WANTS_MAX)
 		b->refused = true;
 	code_put_varint(b, m->n);
-	for (unsigned i = 0; i < m->n && buf_fits(b); i++) {
-		put_object(c, b, &m->objects[i]);
-		if (c->version < 5 && !m->objects[i].lacking)
-			context_put_packed(c, b, m->objects[i].octets);
-	}
-	if (c->version >= 5)
-		put_runs(c, b, m, SECTION_PLAIN);
-	if (c->version >= 6)
-		put_runs(c, b, m, SECTION_TREES);
+	for (unsigned i = 0; i < m->n && buf_fits(b); i++)
+		put_object(b, &m->objects[i]);
+	put_runs(c, b, m, SECTION_PLAIN);
+	put_runs(c, b, m, SECTION_TREES);
 }
 
 static void take_objects(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
 	m->n = take_some(r);
 	m->objects = arena_alloc(&m->arena, m->n * sizeof(*m->objects));
-	for (unsigned i = 0; i < m->n && !r->bad; i++) {
-		struct wire_object *o = &m->objects[i];
-
-		take_object(c, r, o);
-		if (c->version < 5 && !o->lacking)
-			o->octets = arena_copy(&m->arena, context_take_packed(c, r, o->octets.len));
-	}
-	if (c->version >= 5)
-		take_runs(c, r, m, SECTION_PLAIN);
-	if (c->version >= 6)
-		take_runs(c, r, m, SECTION_TREES);
+	for (unsigned i = 0; i < m->n && !r->bad; i++)
+		take_object(r, &m->objects[i]);
+	take_runs(c, r, m, SECTION_PLAIN);
+	take_runs(c, r, m, SECTION_TREES);
 }
 
 /* Frames. ---------------------------------------------------------------------------------------------------------- */

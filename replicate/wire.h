@@ -9,18 +9,13 @@
  * begins anew with each link.  Whatever is not canonical, too long or out of order is FAIL_REFUSED, and the link ends.
  * Nothing here blocks.
  *
- * There are nine versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; 2 any lane and op; 3 adds FACTS; in 4, PING
- * and PONG also have the sender's time; 5 serves thin nodes (hold.h); 6 has shorter trees (columns.h) and digests;
- * 7 adds QUERY and ANSWER (query.h); 8 has sealed messages in ops; 9 has references to large messages in ops
- * (step_bodies.h), and says in an ACK whether bodies are lacking. */
+ * This is version 9.  Of a node that does not speak it, only the beginning of HELLO is read, which all versions share. */
 #ifndef REPLICATE_WIRE_H
 #define REPLICATE_WIRE_H
 
 #include "mailbox/op.h"
 
-#define WIRE_VERSION 9u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
-#define WIRE_VERSION_LEAST 1u
-#define WIRE_VERSION_BODIES 9u /* the first with references, and with `partial` in an ACK */
+#define WIRE_VERSION 9u
 #define WIRE_RANGE_MIN 1024u /* bytes: the least `max` of a want */
 
 enum wire_type {
@@ -35,24 +30,27 @@ enum wire_type {
 	WIRE_ACK,       /* ref, commit: it is durable here; unless `partial`, with all that it names */
 	WIRE_WANT,      /* objects, or the rest of them */
 	WIRE_OBJECTS,   /* answer to WANT, in its order, perhaps in several frames */
-	WIRE_OTHERS,    /* version 2: ref, commit, text: which of the lanes that the sender reaches have it durable, too; a bit
+	WIRE_OTHERS,    /* ref, commit, text: which of the lanes that the sender reaches have it durable, too; a bit
 	                   for each, in their order, the lowest of an octet first */
-	WIRE_FACTS,     /* version 3: text: what is told in passing (facts.h) */
-	WIRE_QUERY,     /* version 7: number, kind, text: a read-only request (query.h) */
-	WIRE_ANSWER,    /* version 7: that number, text: the answer, or why it has failed */
+	WIRE_FACTS,     /* text: what is told in passing (facts.h) */
+	WIRE_QUERY,     /* number, kind, text: a read-only request (query.h) */
+	WIRE_ANSWER,    /* that number, text: the answer, or why it has failed */
 	WIRE_TYPES,
 };
 
 /* HELLO. */
 struct wire_hello {
-	unsigned version, version_least; /* that the sender speaks: the higher common one counts */
-	unsigned format;                 /* of trees of mail; must be equal */
+	unsigned version, version_least; /* that the sender speaks: the highest and the lowest */
+	unsigned format;                 /* that it writes */
 	struct oid directory;            /* the sender's refs/cluster */
-	/* Only from a sender that speaks version 2: */
+	/* Only from a sender that speaks WIRE_VERSION: */
 	uint32_t lane;       /* that it works with */
 	unsigned format_max; /* the highest format of trees that it can read */
-	bool thin;           /* from version 5: it may lack bodies on purpose */
+	bool thin;           /* it may lack bodies on purpose */
 };
+
+/* True if WIRE_VERSION is among the sender's versions. */
+bool wire_hello_has_our_version(const struct wire_hello *h);
 
 /* A digest of heads: `level` 0: one sum over all; 1: WIRE_BUCKETS of them. */
 #define WIRE_BUCKETS 256u
@@ -78,7 +76,7 @@ struct wire_steps {
 struct wire_want {
 	struct oid id;
 	uint64_t from; /* octets that are here already */
-	enum wire_form { /* before version 5, only the first */
+	enum wire_form {
 		WANT_WHOLE,
 		WANT_RANGE,   /* at most `max` bytes */
 		WANT_OUTLINE, /* of the message whose stored form is `id`, as a blob (mime/outline.h) */
@@ -95,7 +93,7 @@ struct wire_object {
 	enum object_type type;
 	uint64_t len, from;    /* octets of the whole; where this piece begins */
 	struct view octets;    /* the piece */
-	bool is_delta;         /* version 5: `len`, `from` and `octets` are those of the delta */
+	bool is_delta;         /* `len`, `from` and `octets` are those of the delta */
 };
 
 struct wire_message {
@@ -104,11 +102,11 @@ struct wire_message {
 	struct oid commit;     /* HEAD, ACK, OTHERS */
 	bool want;             /* HEAD */
 	bool complete;         /* ACK, to a thin node: the sender has all bodies of the user's mail on disk */
-	bool partial;          /* ACK, from version 9: messages of that user are still to come there */
+	bool partial;          /* ACK: messages of that user are still to come there */
 	uint64_t number;       /* PING, PONG, QUERY, ANSWER */
 	struct lane_set *lanes; /* HELLO, REACH: of nodes that the sender is linked with; decoding: a reference */
 	uint64_t lacking;      /* PONG: users */
-	uint64_t clock_s;      /* PING, PONG, from version 4: the sender's time, seconds since 1970; 0: not told */
+	uint64_t clock_s;      /* PING, PONG: the sender's time, seconds since 1970 */
 	struct view text;      /* BYE, OTHERS, FACTS, QUERY, ANSWER */
 	struct view kind;      /* QUERY */
 	bool failed;           /* ANSWER */
@@ -125,8 +123,6 @@ struct wire_message {
 struct wire_context;
 struct wire_context *wire_context_create(void);
 void wire_context_destroy(struct wire_context **c);
-/* After HELLO: the version that both sides speak; 1 until then. */
-void wire_speak(struct wire_context *c, unsigned version);
 
 /* Whether time counts for more than octets from here on: `busy`, messages are deflated in less than half the time, for 5
  * octets more in a hundred. */
@@ -134,12 +130,11 @@ void wire_hurry(struct wire_context *c, bool busy);
 /* Whether nothing is deflated from here on: the other end takes that as well. */
 void wire_send_as_is(struct wire_context *c, bool as_is);
 
-/* From here on, ops only name the messages that they add: the other end is thin.  Takes version 5. */
+/* From here on, ops only name the messages that they add: the other end is thin. */
 void wire_name_messages(struct wire_context *c);
 
 /* Appends the message's frame.  False: it does not fit WIRE_FRAME_MAX or `out`, or an op in it has a part past its bound
- * (base/limits.h), or that the version does not know, and can only be sent as objects; then nothing was appended and the
- * context is as before. */
+ * (base/limits.h), and can only be sent as objects; then nothing was appended and the context is as before. */
 bool wire_put(struct wire_context *c, const struct wire_message *m, struct buf *out);
 
 /* Cuts the first whole frame off the front of `in`.  FAIL_AGAIN: there is no whole one yet.  FAIL_REFUSED: the peer broke the

@@ -16,7 +16,6 @@ struct wire_context *wire_context_create(void)
 {
 	struct wire_context *c = mem_zalloc(sizeof(*c));
 
-	c->version = 1;
 	c->refs = mem_array(1, sizeof(*c->refs));
 	c->n_refs = c->room_refs = 1;
 	arena_init(&c->names);
@@ -25,14 +24,9 @@ struct wire_context *wire_context_create(void)
 	return c;
 }
 
-void wire_speak(struct wire_context *c, unsigned version)
-{
-	c->version = version;
-}
-
 void wire_name_messages(struct wire_context *c)
 {
-	c->names_messages = c->version >= 5;
+	c->names_messages = true;
 }
 
 void wire_hurry(struct wire_context *c, bool busy)
@@ -149,7 +143,7 @@ static void note_node(struct wire_context *c, uint32_t lane, struct view name)
 {
 	struct node_name *to;
 
-	if (c->recent.n_nodes == (c->version < 2 ? WIRE_NODES_MAX_1 : WIRE_NODES_MAX))
+	if (c->recent.n_nodes == WIRE_NODES_MAX)
 		return;
 	if (c->recent.n_nodes == c->room_nodes) {
 		c->room_nodes = c->room_nodes ? c->room_nodes * 2 : 4;
@@ -175,8 +169,7 @@ void context_put_node(struct wire_context *c, struct buf *b, uint32_t lane, stru
 			return;
 		}
 	code_put_varint(b, 0);
-	if (c->version >= 2)
-		code_put_varint(b, lane);
+	code_put_varint(b, lane);
 	code_put_text(b, name, NODE_NAME_MAX);
 	if (buf_fits(b))
 		note_node(c, lane, name);
@@ -191,7 +184,7 @@ struct view context_take_node(struct wire_context *c, struct reader *r, uint32_t
 		*lane = c->nodes[number - 1].lane;
 		return name_of(&c->nodes[number - 1]);
 	}
-	*lane = c->version < 2 ? 0 : (uint32_t)code_take_varint(r, WIRE_LANE_MAX);
+	*lane = (uint32_t)code_take_varint(r, WIRE_LANE_MAX);
 	name = code_take_text(r, NODE_NAME_MAX);
 	if (!r->bad)
 		note_node(c, *lane, name);
@@ -313,11 +306,10 @@ static struct ring_blob *ring_at(struct ring *ring, unsigned age)
 static void ring_add(struct wire_context *c, const struct oid *id, size_t len, struct blob *blob)
 {
 	struct ring *ring = &c->recent.ring;
-	size_t max = c->version < 2 ? WIRE_RING_MAX_1 : WIRE_RING_MAX;
 
 	if (len > WIRE_RING_BLOB_MAX)
 		return;
-	while (ring->n == WIRE_RING_BLOBS || ring->octets + len > max) {
+	while (ring->n == WIRE_RING_BLOBS || ring->octets + len > WIRE_RING_MAX) {
 		struct ring_blob *oldest = ring_at(ring, --ring->n);
 
 		ring->octets -= oldest->len;

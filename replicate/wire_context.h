@@ -22,7 +22,7 @@ struct ring {
 };
 
 struct node_name {
-	uint32_t lane; /* version 2 */
+	uint32_t lane;
 	uint8_t at[NODE_NAME_MAX];
 	uint8_t len;
 };
@@ -30,9 +30,8 @@ struct node_name {
 struct recent {
 	struct guid mailbox; /* of the last op that has one */
 	uint32_t uid;        /* the last UID of its last range */
-	int64_t time;        /* of the last op, as the next four */
+	int64_t time;        /* of the last op, as the next two */
 	uint32_t lane;
-	uint16_t reachable;  /* version 1: lanes by their bits */
 	struct node_name node;
 	unsigned n_nodes; /* of context.nodes */
 	struct ring ring;
@@ -44,7 +43,6 @@ struct context_ref {
 };
 
 struct wire_context {
-	unsigned version;
 	struct recent recent;
 	struct node_name *nodes;
 	unsigned room_nodes;
@@ -74,7 +72,7 @@ const struct oid *context_commit(const struct wire_context *c);
 /* The frame is whole, and tells this commit. */
 void context_tell(struct wire_context *c, struct view name, const struct oid *commit);
 
-/* A node is a number, or 0, its lane and its name.  Version 1 tells the lane elsewhere: `lane` is 0. */
+/* A node is a number, or 0, its lane and its name. */
 void context_put_node(struct wire_context *c, struct buf *b, uint32_t lane, struct view name);
 /* The name lies in the frame or in the context. */
 struct view context_take_node(struct wire_context *c, struct reader *r, uint32_t *lane);

@@ -45,6 +45,20 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 		   called(), VIEW_FMT(id));
 }
 
+/* Laptops count too: unlike being offline, this does not end by itself. */
+static void check_release(struct health *h, const struct peer_status *p)
+{
+	const char *older = p->release == PEER_IS_OUTDATED ? p->name : h->host->name;
+	const char *newer = p->release == PEER_IS_OUTDATED ? h->host->name : p->name;
+
+	if (p->release != PEER_IS_COMPATIBLE)
+		health_fix(h,
+			   health_report(h, HEALTH_UPGRADE_NEEDED, view_str(node_hex(&p->id).s),
+					 "%s runs an older release than %s, so they do not replicate", older, newer),
+			   "upgrade %s to the release of %s; both serve mail meanwhile, and merge afterwards", older,
+			   newer);
+}
+
 static void check_late(struct health *h, const struct peer_status *p, const struct directory_node *member)
 {
 	if (p->connected && p->late_users > 0 && member->n_grants == 0 && !health_is_laptop(h))
@@ -297,6 +311,7 @@ void health_check_peers(struct health *h)
 
 		if (!directory_node(h->directory, &p->id, &member) || member.left)
 			continue;
+		check_release(h, p);
 		check_link(h, p, &member);
 		check_late(h, p, &member);
 		check_passing(h, p);

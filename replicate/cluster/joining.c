@@ -157,11 +157,6 @@ static enum fail add_node(struct node_host *h, const struct joining_request *r, 
 {
 	enum fail f = FAIL_CONFLICT;
 
-	if (r->format < FORMAT_MAX)
-		return fail_with(why, FAIL_REFUSED,
-				 "this cluster stores mail in format %u, but posthorn on the new node supports only format "
-				 "%u: upgrade the new node, then join again",
-				 FORMAT_MAX, r->format);
 	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++) {
 		struct directory_op op = {
 			.kind = DIRECTORY_NODE_ADD,

@@ -1,7 +1,7 @@
 /* cluster/joining.h - how a machine becomes a member: one exchange over TLS (tls_peer.h, "posthorn-join/1").
  *
  * Frames both ways: 1 octet of type, 4 of length (big-endian), content.
- *     newcomer   'q'  JSON: {"version": 1, "secret": "<32 digits>", "name": "…", "addresses": ["HOST:PORT", …]}
+ *     newcomer   'q'  JSON: {"version": 1, "format": 6, "secret": "<32 digits>", "name": "…", "addresses": ["HOST:PORT", …]}
  *     inviter    'e'  words: no; the end
  *            or  'b'  a record, 't' a tree, 'c' at last the commit of refs/cluster: as git objects, children first
  *
@@ -22,7 +22,7 @@
 #include "replicate/cluster/token.h"
 
 #define JOINING_VERSION 1
-#define JOINING_AGAIN   2 /* of a member, which keeps all that it has.  The first release refuses it */
+#define JOINING_AGAIN   2 /* of a member, which keeps all that it has */
 
 /* The inviter's end, on a connection that has shaken hands with TLS_JOINING: to its end, in bounded time.  Blocks: run
  * it on a thread of its own.  `tls` and `fd` stay the caller's.  Logs what came of it. */

@@ -202,6 +202,26 @@ static enum fail join_again(struct node_host *h, const struct directory *d, stru
 	return fail_with(why, FAIL_REFUSED, "the token is for a different cluster than this node's");
 }
 
+/* The inviter sends no HELLO.  But unless a record of its directory has our format, no link with it would follow. */
+static enum fail check_inviter_release(const struct fetched *came, struct failure *why)
+{
+	bool is_compatible = false;
+
+	for (size_t i = 0; i < came->objects->n_objects && !is_compatible; i++) {
+		const struct change_object *o = &came->objects->objects[i];
+		struct record *r = o->type == OBJECT_BLOB ? record_read(VIEW("record"), o->octets) : NULL;
+		uint64_t format;
+
+		is_compatible = r && view_decimal(record_value(r, "format"), UINT32_MAX, &format) && format >= FORMAT_MAX;
+		record_unref(&r);
+	}
+	if (is_compatible)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED,
+			 "the inviting node runs an older release: upgrade it and its cluster to this node's release, then "
+			 "join again.  It lists this node as a member already; to undo that, run there: posthorn cluster remove");
+}
+
 static enum fail exchange(struct joining_wire *w, const struct token *t, const struct joining_self *self,
 			  struct node_host *h, struct failure *why)
 {
@@ -218,6 +238,8 @@ static enum fail exchange(struct joining_wire *w, const struct token *t, const s
 	w->silence_ms = ANSWER_PATIENCE;
 	if (f == FAIL_NONE)
 		f = joining_take_directory(w, came, why);
+	if (f == FAIL_NONE)
+		f = check_inviter_release(came, why);
 	if (f == FAIL_NONE)
 		f = again ? join_again(h, d, came, why) : adopt(h, d, came, why);
 	fetched_destroy(&came);

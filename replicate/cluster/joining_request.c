@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "objstore/format.h"
 #include "replicate/cluster/joining.h"
 
 #include "lib/base/banned.h"
@@ -58,6 +59,7 @@ static bool read_addresses(struct joining_request *r, const json_t *list)
 static enum fail read_json(struct joining_request *r, const json_t *json, struct failure *why)
 {
 	json_int_t version = json_integer_value(json_object_get(json, "version"));
+	json_int_t format = json_integer_value(json_object_get(json, "format")); /* the first release does not say */
 
 	r->again = version == JOINING_AGAIN;
 	if (version > JOINING_AGAIN)
@@ -67,11 +69,14 @@ static enum fail read_json(struct joining_request *r, const json_t *json, struct
 			"version of posthorn on both",
 			JOINING_AGAIN, (long long)version);
 	r->name = text_of(r, json_object_get(json, "name"));
-	r->format = (unsigned)json_integer_value(json_object_get(json, "format"));
-	r->format = r->format ? r->format : 1; /* the first release does not say */
 	if (version < JOINING_VERSION || !read_secret(text_of(r, json_object_get(json, "secret")), r->secret) ||
 	    !read_addresses(r, json_object_get(json, "addresses")))
 		return fail_with(why, FAIL_REFUSED, "invalid join request");
+	if (format < FORMAT_MAX)
+		return fail_with(why, FAIL_REFUSED,
+				 "this cluster stores mail in format %u, but posthorn on the new node supports only format "
+				 "%u: upgrade the new node, then join again",
+				 FORMAT_MAX, format > 1 ? (unsigned)format : 1);
 	return FAIL_NONE;
 }
 

@@ -10,7 +10,6 @@ struct joining_request {
 	uint8_t secret[TOKEN_SECRET_LEN];
 	bool again;       /* it is a member that lost sight of the others */
 	struct view name; /* whatever it says */
-	unsigned format;  /* the highest that it can do */
 	struct view addresses[NODE_ADDRESSES_MAX];
 	unsigned n_addresses;
 };

@@ -31,6 +31,14 @@ static struct links *links_of(struct peers_host *h)
 	return (struct links *)((uint8_t *)h - offsetof(struct links, host));
 }
 
+static bool was_outdated(const struct links *ls, const struct node_id *id)
+{
+	for (const struct link_member *m = ls->members; m < ls->members + ls->n_members; m++)
+		if (node_id_equal(&m->id, id))
+			return m->release == PEER_IS_OUTDATED;
+	return false;
+}
+
 static bool member(struct peers_host *h, const struct node_id *id, struct peer_member *out)
 {
 	struct directory *d = links_directory(links_of(h));
@@ -39,6 +47,7 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 
 	if (known) {
 		*out = (struct peer_member){ n.lane, n.n_grants > 0, directory_format(d), "" };
+		out->was_outdated = was_outdated(links_of(h), id);
 		out->n_leavers = leaver_count(d, &n);
 		snprintf(out->name, sizeof(out->name), "%.*s", VIEW_FMT(view_sub(n.name, 0, NODE_NAME_MAX)));
 	}

@@ -50,11 +50,15 @@ void links_end_conn(struct link_conn *c, const char *why)
 	struct node_id id = c->link ? *link_id(c->link) : c->id;
 	bool known = c->link || c->dialled, refuses = c->stream.tls && tls_peer_is_unknown(c->stream.tls);
 	bool is_forgotten = c->stream.tls && tls_peer_is_forgotten(c->stream.tls);
+	bool is_incompatible = c->link && link_peer_release(c->link) != PEER_IS_COMPATIBLE; /* logged only once */
 	char words[PEER_TEXT_MAX]; /* the link's own words go with it */
 	struct log_line line;
 
-	(void)snprintf(words, sizeof(words), "%s", why);
-	log_begin(&line, c->link || !c->dialled ? LOG_INFO : LOG_DEBUG, known ? "link-ended" : "stranger-left");
+	(void)snprintf(words, sizeof(words), "%s", is_incompatible ? link_why(c->link) : why);
+	if (is_incompatible)
+		links_note_incompatible(ls, c->link);
+	log_begin(&line, (c->link || !c->dialled) && !is_incompatible ? LOG_INFO : LOG_DEBUG,
+		  known ? "link-ended" : "stranger-left");
 	if (known)
 		peers_log_node(&line, &ls->host, &id);
 	log_text(&line, "address", c->address.text);
@@ -113,7 +117,6 @@ static void hand_over_newcomer(struct link_conn *c)
 		links_end_conn(c, "this node is about to stop");
 		return;
 	}
-	links_note_joining(c->links, tls_peer_key(c->stream.tls));
 	n = mem_zalloc(sizeof(*n));
 	*n = (struct newcomer){ c->links, c->stream.tls, c->stream.fd };
 	if (pthread_create(&thread, NULL, serve_newcomer, n) != 0) {
@@ -192,8 +195,10 @@ static void take_input(struct link_conn *c)
 			link_note_input(c->link);
 			break;
 		}
-		links_note_heard(c->links, link_id(c->link));
-		if (!link_take(c->link, &c->in))
+		(void)link_take(c->link, &c->in);
+		if (link_slot(c->link) != PEERS_MAX) /* a peer whose HELLO is refused counts as silent, as in a partition */
+			links_note_heard(c->links, link_id(c->link));
+		if (link_is_over(c->link))
 			break; /* flushed, then ended */
 		if (c->in.len - had < TLS_RECORD_MAX && c->stream.drained)
 			break; /* no more has come, as a rule; if it has, the loop tells */

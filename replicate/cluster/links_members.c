@@ -28,7 +28,7 @@ struct link_member *links_member(struct links *ls, const struct node_id *id)
 	if (ls->n_members == NODES_MAX)
 		return NULL;
 	m = &ls->members[ls->n_members++];
-	*m = (struct link_member){ .id = *id, .joining = atomic_load(&ls->newcomers) > 0 };
+	*m = (struct link_member){ .id = *id };
 	if (memcmp(ls->node.id.at, id->at, NODE_ID_LEN) > 0)
 		m->next = ev_now(ls->loop) + GREATER_S;
 	snprintf(m->state, sizeof(m->state), "not connected");
@@ -154,7 +154,23 @@ void links_note_up(struct links *ls, const struct node_id *id)
 	m->dialling = false;
 	m->tries = 0;
 	m->state[0] = '\0';
+	m->release = PEER_IS_COMPATIBLE;
 	links_note_accepted(ls, m);
+}
+
+void links_note_incompatible(struct links *ls, const struct link *l)
+{
+	struct link_member *m = links_member(ls, link_id(l));
+	struct log_line line;
+
+	if (!m || m->release == link_peer_release(l))
+		return;
+	m->release = link_peer_release(l);
+	log_begin(&line, LOG_WARN, "upgrade-needed");
+	peers_log_node(&line, &ls->host, &m->id);
+	log_text(&line, "remedy", link_why(l));
+	log_text(&line, "meaning", "until then the two nodes are partitioned, and both serve mail");
+	log_end(&line);
 }
 
 /* The time in which this node did not run says nothing of the others: its container may have been paused. */
@@ -336,7 +352,8 @@ unsigned links_fill_status(struct links *ls, struct peer_status *out, unsigned *
 					   .heard = m->lost,
 					   .joined = m->joined,
 					   .compared = m->was_synchronized,
-					   .refuses = m->refuses };
+					   .refuses = m->refuses,
+					   .release = m->release };
 		snprintf(s->name, sizeof(s->name), "%.*s", VIEW_FMT(view_sub(node.name, 0, SMTP_DOMAIN_MAX)));
 		snprintf(s->join, sizeof(s->join), "%s", m->join);
 		snprintf(s->state, sizeof(s->state), "%s", m->state);

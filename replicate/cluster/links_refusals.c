@@ -5,7 +5,7 @@
  * link comes up to that member, or to any node that holds all users.
  *
  * A node also refuses a key of which it has no record: while it is joining, or after a rollback.  It uses
- * another alert for that (tls_peer.h).  Older releases do not, so an inviter also ignores a joining node's refusals. */
+ * another alert for that (tls_peer.h). */
 #include "lib/base/log.h"
 #include "replicate/cluster/datafile.h"
 #include "replicate/cluster/links_state.h"
@@ -118,8 +118,6 @@ void links_note_refusal(struct links *ls, struct link_member *m)
 {
 	int64_t now = ls->node.clock->steady_ms(ls->node.clock);
 
-	if (m->joining)
-		return;
 	if (!m->refused_ms)
 		m->refused_ms = now;
 	if (m->knew_us || now - m->refused_ms >= NEWCOMER_MS)
@@ -127,22 +125,9 @@ void links_note_refusal(struct links *ls, struct link_member *m)
 	links_check_refusals(ls);
 }
 
-void links_note_joining(struct links *ls, const struct node_key *key)
-{
-	const struct node_id id = node_id_of_key(key);
-
-	for (unsigned i = 0; i < ls->n_members; i++) {
-		if (!node_id_equal(&ls->members[i].id, &id))
-			continue;
-		ls->members[i].joining = true;
-		set_refuses(ls, &ls->members[i], false);
-	}
-	links_check_refusals(ls);
-}
-
 void links_note_accepted(struct links *ls, struct link_member *m)
 {
-	m->joining = m->needs_vouchers = false;
+	m->needs_vouchers = false;
 	m->not_readmitted[0] = '\0';
 	m->knew_us = true;
 	set_refuses(ls, m, false);

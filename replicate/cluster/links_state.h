@@ -39,9 +39,9 @@ struct link_member {
 	bool redial;                /* its address was changed: the link, or the next one, is made anew */
 	bool refuses;               /* it did not take this node for a member, and there was no link since */
 	bool knew_us;               /* it was a member when this node started, or was linked since: a refusal counts at once */
-	bool joining;               /* this node is admitting it, or did, and there was no link since: a refusal does not count */
 	bool needs_vouchers;        /* it has no record of this node: the next connection is one of returning.h */
 	bool was_synchronized;      /* in this run, this node has had all that it announced */
+	enum peer_release release;  /* as its last HELLO has shown */
 	int64_t refused_ms;         /* steady: its first refusal; 0: there was none */
 	unsigned comparisons;       /* of stranded.h, that were begun with it; … */
 	int64_t compares_ms;        /* … steady: when the next is due */
@@ -134,8 +134,6 @@ void links_load_refusals(struct links *ls);
 /* The member has refused this node's key, or a link with it is up. */
 void links_note_refusal(struct links *ls, struct link_member *m);
 void links_note_accepted(struct links *ls, struct link_member *m);
-/* The node with that key asks to join: it may be a member from an interrupted attempt. */
-void links_note_joining(struct links *ls, const struct node_key *key);
 /* Decides anew, as links and the directory may have changed. */
 void links_check_refusals(struct links *ls);
 
@@ -153,6 +151,8 @@ void links_tick(struct links *ls);
 void links_dial_all(struct links *ls);
 void links_forget_waits(struct links *ls);
 void links_note_up(struct links *ls, const struct node_id *id);
+/* The link, which is about to end, has shown that one of the two nodes must be upgraded.  Logs that if it is news. */
+void links_note_incompatible(struct links *ls, const struct link *l);
 /* It has said something. */
 void links_note_heard(struct links *ls, const struct node_id *id);
 /* `refuses`: it does not take this node for a member. */

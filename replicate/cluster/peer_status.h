@@ -4,6 +4,7 @@
 
 #include "lib/base/limits.h"
 #include "replicate/cluster/addresses.h"
+#include "replicate/peer_release.h"
 
 #define PEER_TEXT_MAX 200u /* octets with the NUL */
 
@@ -14,6 +15,7 @@ struct peer_status {
 	bool connected, dialled;     /* dialled: by us */
 	bool thin;                   /* it says so on its link */
 	bool refuses;                /* it does not take this node for a member */
+	enum peer_release release;   /* as its last HELLO in this run has shown */
 	int64_t since;               /* when it was connected, or when the connection was lost */
 	int64_t connected_ms;        /* for so long, which no change of the clock touches; 0: it is not */
 	int64_t heard;               /* the last time, also in earlier runs if that is known */
@@ -31,7 +33,7 @@ struct peer_status {
 	uint64_t incoming_messages, incoming_octets;
 	bool cluster_home_comes; /* it has told of keys and routes that are not durable here yet */
 	int64_t rtt_us;                        /* -1: not measured */
-	int64_t clock_ahead_s;                 /* its clock, before ours; 0 also if it does not tell */
+	int64_t clock_ahead_s;                 /* its clock, before ours */
 	uint64_t sent_octets, received_octets; /* of this connection, as on the wire */
 	int64_t joined;                        /* the last join of states that it brought */
 	char join[PEER_TEXT_MAX];              /* what that did */

@@ -100,18 +100,16 @@ static bool greet(struct rescue_link *l)
 {
 	struct wire_message m = { .type = WIRE_HELLO,
 				  .hello = { .version = WIRE_VERSION,
-					     .version_least = WIRE_VERSION_LEAST,
+					     .version_least = WIRE_VERSION,
 					     .format = 1,
 					     .format_max = FORMAT_MAX } };
-	unsigned version;
+	bool is_compatible;
 
 	if (!send_frame(l, &m) || !await_frame(l, WIRE_HELLO, &m))
 		return false;
-	version = m.hello.version < WIRE_VERSION ? m.hello.version : WIRE_VERSION;
+	is_compatible = wire_hello_has_our_version(&m.hello);
 	wire_message_finish(&m);
-	wire_speak(l->sending, version);
-	wire_speak(l->receiving, version);
-	return true;
+	return is_compatible || give_up(l, "the node uses another protocol version; install the same release on both");
 }
 
 /* Objects. --------------------------------------------------------------------------------------------------------- */

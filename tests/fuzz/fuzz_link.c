@@ -295,7 +295,7 @@ static void ask(struct side *s)
 static void hear_a_stranger(struct side *s, unsigned how, struct view said)
 {
 	struct wire_context *c = wire_context_create();
-	struct wire_message hello = { .type = WIRE_HELLO, .hello = { how & 16 ? WIRE_VERSION : how & 8 ? 2 : 1, 1, 1, .thin = how & 8 } };
+	struct wire_message hello = { .type = WIRE_HELLO, .hello = { WIRE_VERSION, WIRE_VERSION, FORMAT_MAX, .thin = how & 8 } };
 	struct buf greeting;
 
 	buf_init(&greeting, 4096);

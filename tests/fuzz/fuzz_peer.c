@@ -74,21 +74,6 @@ static void send_on(struct onward *o, const struct wire_message *m)
 	wire_message_finish(&got);
 }
 
-/* As a link does when the peer has greeted, which it does once and first. */
-static void speak(struct wire_context *c, const struct onward *o, const struct wire_hello *h)
-{
-	unsigned version = h->version < 2 ? 1 : h->version < WIRE_VERSION ? h->version : WIRE_VERSION;
-
-	wire_speak(c, version);
-	wire_speak(o->from, version);
-	wire_speak(o->to, version);
-	wire_speak(o->again, version);
-	if (h->thin) {
-		wire_name_messages(o->from);
-		wire_name_messages(o->again);
-	}
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
@@ -104,8 +89,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	for (bool first = true; wire_cut(c, &in, &m, &why) == FAIL_NONE; first = false) {
 		check(&m);
 		send_on(&o, &m);
-		if (first && m.type == WIRE_HELLO)
-			speak(c, &o, &m.hello);
+		if (first && m.type == WIRE_HELLO && m.hello.thin) { /* as a link does */
+			wire_name_messages(o.from);
+			wire_name_messages(o.again);
+		}
 		wire_message_finish(&m);
 	}
 	buf_finish(&o.first);

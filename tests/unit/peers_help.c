@@ -17,10 +17,10 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 	struct side *s = side_of(h);
 
 	if (node_id_equal(id, &s->id)) {
-		*out = (struct peer_member){ .lane = s->lane, .limited = s->is_limited };
+		*out = (struct peer_member){ .lane = s->lane, .limited = s->is_limited, .name = "here" };
 		return true;
 	}
-	*out = (struct peer_member){ s->lane ^ 1, s->peer_limited };
+	*out = (struct peer_member){ s->lane ^ 1, s->peer_limited, .name = "there", .was_outdated = s->peer_was_outdated };
 	return !s->no_member;
 }
 
@@ -143,8 +143,7 @@ static void begin(struct side *s)
 							 .facts = s->facts,
 							 .answer = s->answer,
 							 .out_max = s->out_max,
-							 .held_max = s->held_max,
-							 .version = s->version });
+							 .held_max = s->held_max });
 }
 
 /* What is made and fetched in one change fits into a segment, and each store fills its segments with zeros: so no larger than

@@ -30,7 +30,7 @@ struct side {
 	struct buf in;     /* on its way to this side */
 	uint64_t octets;   /* that this side has sent */
 	size_t out_max, held_max;
-	unsigned version; /* 0: the newest */
+	bool peer_was_outdated;
 	struct facts *facts; /* told in passing; the test's */
 	query_handler *answer;
 	bool refuses; /* what was fetched does not come to be its user's */

@@ -32,47 +32,24 @@ static void reopen_all(struct world *w)
 	world_settle(w);
 }
 
-static void they_speak_the_version_that_both_know(void **state)
+static void each_learns_the_lane_of_the_other(void **state)
 {
 	struct world *w = *state;
 
 	north(w)->lane = 100000;
-	south(w)->lane = 100001;
-	for (unsigned older = 0; older <= 2; older++) {
-		for (unsigned i = 0; i < 2; i++)
-			w->sides[i].version = older == i ? 1 : 0;
-		reopen_all(w);
-		for (unsigned i = 0; i < 2; i++) {
-			const struct link *l = w->sides[i].link;
-			bool is_newer = w->sides[!i].version == 0;
-
-			assert_int_equal(link_version(l), older < 2 ? 1 : WIRE_VERSION);
-			assert_int_equal(link_lane(l), w->sides[!i].lane);
-			assert_int_equal(link_format_max(l), is_newer ? FORMAT_MAX : 1);
-		}
-	}
+	south(w)->lane = 100002;
+	reopen_all(w);
+	for (unsigned i = 0; i < 2; i++)
+		assert_int_equal(link_lane(w->sides[i].link), w->sides[!i].lane);
 }
 
-/* A step that the older version cannot tell: the peer fetches what it led to. */
-static void a_step_of_a_high_lane_is_told_to_an_older_node_as_a_head(void **state)
+static void a_peer_that_was_outdated_links_after_its_upgrade(void **state)
 {
 	struct world *w = *state;
-	struct side *n = north(w), *s = south(w);
 
-	for (unsigned version = 1; version <= 2; version++) {
-		struct replica_message *m = replica_message_create(WIRE_STEPS, &(struct oid){ { 7 } });
-
-		s->version = version;
-		reopen_all(w);
-		m->n = 1;
-		m->steps = mem_array(1, sizeof(m->steps[0]));
-		m->steps[0].op = op_create(OP_SHARE);
-		m->steps[0].op->lane = 16;
-		peers_send(n->peers, n->slot, ANNA, m);
-		world_settle(w);
-		assert_int_equal(s->last, version == 1 ? WIRE_HEAD : WIRE_STEPS);
-		assert_oid(&s->heads[0], &(struct oid){ { 7 } });
-	}
+	north(w)->peer_was_outdated = true;
+	reopen_all(w);
+	assert_true(peers_any_compared(north(w)->peers) && peers_any_compared(south(w)->peers));
 }
 
 static void of_two_links_that_each_dialled_one_stays_on_both_sides(void **state)
@@ -576,8 +553,8 @@ int main(void)
 #define CLAIM(f) cmocka_unit_test_setup_teardown(f, world_setup, world_teardown)
 #define LARGE(f) cmocka_unit_test_setup_teardown(f, world_setup_large, world_teardown)
 		CLAIM(both_are_told_of_each_other),
-		CLAIM(they_speak_the_version_that_both_know),
-		CLAIM(a_step_of_a_high_lane_is_told_to_an_older_node_as_a_head),
+		CLAIM(each_learns_the_lane_of_the_other),
+		CLAIM(a_peer_that_was_outdated_links_after_its_upgrade),
 		CLAIM(of_two_links_that_each_dialled_one_stays_on_both_sides),
 		CLAIM(a_newer_link_takes_over_what_an_older_one_did),
 		CLAIM(equal_heads_cost_a_few_octets),

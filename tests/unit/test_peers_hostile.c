@@ -132,36 +132,62 @@ static void assert_shown_the_door(struct stranger *p, const char *words)
 
 static bool greet(struct stranger *p)
 {
-	return say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = { 1, 1, 1, { { 0 } } } });
+	return say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = { WIRE_VERSION, WIRE_VERSION, FORMAT_MAX } });
 }
 
 /* Greeting. ----------------------------------------------------------------------------------------------------------
  */
 
-static void other_versions_are_refused_with_words(void **state)
+/* Opens another link, and greets on it.  True: the link goes on. */
+static bool greet_anew(struct stranger *p, struct wire_hello hello)
 {
+	link_close(&p->side->link);
+	p->side->link = link_open(p->side->peers, &p->world->sides[1].id, false);
+	return say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = hello });
+}
+
+static void another_release_is_told_which_node_to_upgrade(void **state)
+{
+	static const struct {
+		struct wire_hello hello;
+		enum peer_release release;
+		const char *words;
+	} cases[] = {
+		{ { 1, 1, 1, { { 'd' } } }, PEER_IS_OUTDATED, "upgrade there (protocol 1, format 1) to the release of here" },
+		{ { 8, 1, 1 }, PEER_IS_OUTDATED, "upgrade there (protocol 8, format 1)" },
+		{ { 9, 1, 1, { { 'd' } } }, PEER_IS_OUTDATED, "upgrade there (protocol 9, format 1)" },
+		{ { 9, 1, 5 }, PEER_IS_OUTDATED, "upgrade there (protocol 9, format 5)" },
+		{ { 9, 9, 7, { { 'd' } } }, PEER_IS_TOO_NEW, "upgrade here (protocol 9, format 6) to the release of there" },
+		{ { 11, 10, 6, { { 'd' } } }, PEER_IS_TOO_NEW, "of there (protocol 11, format 6)" },
+	};
 	struct stranger *p = *state;
 
-	assert_false(say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = { 99, 97, 1, { { 0 } } } }));
-	assert_shown_the_door(p, "yours 97 to 99");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		assert_false(greet_anew(p, cases[i].hello));
+		assert_shown_the_door(p, cases[i].words);
+		assert_int_equal(link_peer_release(p->side->link), cases[i].release);
+	}
 	assert_int_equal(p->side->ups, 0);
 }
 
-static void a_newer_version_that_speaks_ours_too_is_welcome(void **state)
+static void a_release_that_speaks_our_version_too_is_welcome(void **state)
 {
-	struct stranger *p = *state;
-
-	assert_true(say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = { 9, 1, 1 } }));
-	assert_int_equal(p->side->ups, 1);
-	assert_int_equal(link_version(p->side->link), WIRE_VERSION);
+	assert_true(greet_anew(*state, (struct wire_hello){ 9, 1, 6 }));
+	assert_true(greet_anew(*state, (struct wire_hello){ 10, 9, 6 }));
 }
 
-static void another_format_is_refused(void **state)
+static void a_rescue_connection_needs_no_format(void **state)
+{
+	assert_true(greet_anew(*state, (struct wire_hello){ 9, 1, 1 }));
+}
+
+static void a_peer_that_is_still_outdated_gets_no_hello(void **state)
 {
 	struct stranger *p = *state;
 
-	assert_false(say(p, &(struct wire_message){ .type = WIRE_HELLO, .hello = { 1, 1, FORMAT_MAX + 1, { { 0 } } } }));
-	assert_shown_the_door(p, "format");
+	p->side->peer_was_outdated = true;
+	assert_false(greet_anew(p, (struct wire_hello){ 9, 1, 5, { { 'd' } } }));
+	assert_null(hear(p, WIRE_HELLO));
 }
 
 static void a_node_has_63_links_and_no_more(void **state)
@@ -174,7 +200,7 @@ static void a_node_has_63_links_and_no_more(void **state)
 	for (unsigned i = 0; i <= PEERS_MAX; i++) {
 		struct wire_context *c = wire_context_create();
 
-		assert_true(wire_put(c, &(struct wire_message){ .type = WIRE_HELLO, .hello = { 2, 1, 1 } }, &hello));
+		assert_true(wire_put(c, &(struct wire_message){ .type = WIRE_HELLO, .hello = { WIRE_VERSION, WIRE_VERSION, FORMAT_MAX } }, &hello));
 		wire_context_destroy(&c);
 		links[i] = link_open(p->side->peers, &(struct node_id){ { 100, (uint8_t)i } }, false);
 		assert_int_equal(link_take(links[i], &hello), i < 63);
@@ -316,13 +342,16 @@ static void wants_are_served_as_fast_as_they_are_read(void **state)
 {
 	struct stranger *p = *state;
 	struct wire_want *wants = mem_array(WIRE_WANTS_MAX, sizeof(*wants));
-	struct oid head;
+	static uint8_t noise[64 << 10];
+	struct oid head = { 0 };
 	unsigned n = 0;
 
-	/* The same 20 MB over and over. */
-	head = side_deliver(p->side, ANNA, 1, 20 * MB);
-	for (unsigned i = 0; i < WIRE_WANTS_MAX; i++)
-		wants[i] = (struct wire_want){ .id = head };
+	/* The same noise over and over, further apart than deflate looks back. */
+	p->side->files->rng.rng.fill(&p->side->files->rng.rng, noise, sizeof(noise));
+	assert_int_equal(store_put(p->side->files->store, "refs/noise", &head, "x", view_of(noise, sizeof(noise))), FAIL_NONE);
+	wants[0] = (struct wire_want){ .id = object_id(OBJECT_BLOB, view_of(noise, sizeof(noise))) };
+	for (unsigned i = 1; i < WIRE_WANTS_MAX; i++)
+		wants[i] = wants[0];
 	assert_true(greet(p));
 	for (; n < 100 && say(p, &(struct wire_message){ .type = WIRE_WANT, .wants = wants, .n = WIRE_WANTS_MAX }); n++)
 		;
@@ -762,9 +791,10 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 #define CLAIM(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-		CLAIM(other_versions_are_refused_with_words),
-		CLAIM(a_newer_version_that_speaks_ours_too_is_welcome),
-		CLAIM(another_format_is_refused),
+		CLAIM(another_release_is_told_which_node_to_upgrade),
+		CLAIM(a_release_that_speaks_our_version_too_is_welcome),
+		CLAIM(a_rescue_connection_needs_no_format),
+		CLAIM(a_peer_that_is_still_outdated_gets_no_hello),
 		CLAIM(a_node_has_63_links_and_no_more),
 		CLAIM(who_is_no_member_is_refused),
 		CLAIM(hello_comes_once_and_first),

@@ -9,11 +9,12 @@
 
 static void everything_comes_back(void **state)
 {
+	(void)state;
 	for (uint64_t seed = 0; seed < 20; seed++) {
-		struct link l = link_open(version_of(state));
+		struct link l = link_open();
 		struct maker k;
 
-		maker_open(&k, version_of(state), seed);
+		maker_open(&k, seed);
 		for (unsigned i = 0; i < 200; i++) {
 			struct wire_message m = maker_message(&k), got;
 
@@ -30,10 +31,11 @@ static void everything_comes_back(void **state)
 
 static void an_octet_at_a_time_it_is_the_same(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct maker k;
 
-	maker_open(&k, version_of(state), 1);
+	(void)state;
+	maker_open(&k, 1);
 	for (unsigned i = 0; i < 200; i++) {
 		struct wire_message m = maker_message(&k), got;
 		struct view in;
@@ -57,11 +59,12 @@ static void an_octet_at_a_time_it_is_the_same(void **state)
 
 static void an_op_may_be_kept(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct wire_step step = { STEP_OP, op_create(OP_SHARE), { { 0 } } };
 	struct wire_message m = { .type = WIRE_STEPS, .ref = VIEW("a"), .steps = { .steps = &step, .n = 1 } }, got;
 	struct op *kept;
 
+	(void)state;
 	step.op->author = VIEW("a");
 	step.op->node = VIEW("north");
 	link_put(&l, &m);
@@ -120,11 +123,12 @@ static size_t flags_frame(struct link *l, struct oid *head, unsigned n, uint32_t
 
 static void a_flag_costs_little(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct oid head = { { 1, 2, 3 } };
 	size_t first = flags_frame(&l, &head, 1, 123456, 1), again = flags_frame(&l, &head, 1, 200000, 1);
 	size_t run = flags_frame(&l, &head, 50, 300000, 1), apart = flags_frame(&l, &head, 50, 1, 80000000);
 
+	(void)state;
 	print_message("a flag: %zu octets at first, %zu alone, %zu for 50 in a run, %zu for 50 far apart\n", first,
 		      again, run, apart);
 	assert_in_range(again, 1, 59);
@@ -157,7 +161,7 @@ static size_t flag_by(struct link *l, struct oid *head, unsigned node, uint32_t 
 
 static size_t flags_in_cluster_of(unsigned nodes)
 {
-	struct link l = link_open(2);
+	struct link l = link_open();
 	struct oid head = { { 1 } };
 	size_t first = 0, len = 0;
 
@@ -183,9 +187,10 @@ static void a_flag_costs_the_same_in_a_large_cluster(void **state)
 
 static void an_ack_costs_its_id_and_little_more(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct wire_message m = { .type = WIRE_ACK, .ref = VIEW("someone@example.org"), .commit = { { 9 } } };
 
+	(void)state;
 	link_put(&l, &m);
 	assert_in_range(link_put(&l, &m), 21, 20 + 5);
 	link_close(&l);
@@ -236,11 +241,12 @@ static void a_delivery_costs_the_deflated_message_and_little_more(void **state)
 {
 	struct libdeflate_compressor *deflate = libdeflate_alloc_compressor(6);
 	struct oid a = { { 1 } }, b = { { 2 } };
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct blob *blob = letter(), *short_one = blob_create(VIEW("another"));
 	uint8_t *to = mem_alloc(blob->len);
 	size_t alone = libdeflate_deflate_compress(deflate, blob->at, blob->len, to, blob->len), first, again;
 
+	(void)state;
 	deliver(&l, "a@example.org", &a, short_one);
 	first = deliver(&l, "a@example.org", &a, blob);
 	deliver(&l, "b@example.org", &b, short_one);
@@ -256,28 +262,34 @@ static void a_delivery_costs_the_deflated_message_and_little_more(void **state)
 	link_close(&l);
 }
 
-/* What version 1 says, octet for octet. ---------------------------------------------------------------------------- */
+/* What version 9 says, octet for octet. ---------------------------------------------------------------------------- */
 
-/* As the first releases wrote them: nodes that have not been updated read no others. */
-static const char *const frames_1[] = {
+/* As release 1.1 writes them, which reads no others. */
+static const char *const frames_9[] = {
 	/* HELLO, REACH */
-	"1901010101640000000000000000000000000000000000000009",
-	"0405818002",
+	"1f01090906640000000000000000000000000000000000000009020002460601",
+	"040502000e",
 	/* \Seen to 70, then to 71, each joined with something */
-	"7208000d61406578616d706c652e6f7267056200000000000000000000000000000000000000310000000000000000000000"
-	"0000000000000000050707070707070707070707070707070707f0ea84f40c020900056e6f72746801980208006a00000000"
-	"000000000000000000000000000000",
+	"7108000d61406578616d706c652e6f7267056200000000000000000000000000000000000000310000000000000000000000"
+	"0000000000000000050707070707070707070707070707070707f0ea84f40c0002056e6f72746801980208006a0000000000"
+	"0000000000000000000000000000",
 	"4508020562000000000000000000000000000000000000003200000000000000000000000000000000000000050001040800"
 	"6a00000000000000000000000000000000000000",
 	/* a delivery on another node */
-	"6c0802056200000000000000000000000000000000000000330000000000000000000000000000000000000001140f090005"
-	"736f75746805494e424f5800000000000000000000000000000000010008000004006d61696c006a00000000000000000000"
+	"6c080205620000000000000000000000000000000000000033000000000000000000000000000000000000000154000f0573"
+	"6f75746805494e424f580300000000000000000000000000000000010008000004006d61696c006a00000000000000000000"
 	"000000000000000000",
 	/* settle, share */
-	"56080205620000000000000000000000000000000000000034000000000000000000000000000000000000000e0500000000"
-	"0000000000000000000000000209010f006a00000000000000000000000000000000000000",
+	"54080205620000000000000000000000000000000000000034000000000000000000000000000000000000000e0500000000"
+	"000000000000000000000000010f006a00000000000000000000000000000000000000",
 	"42080205620000000000000000000000000000000000000035000000000000000000000000000000000000000f00006a0000"
 	"0000000000000000000000000000000000",
+	/* PING, a partial ACK, WANT, OBJECTS */
+	"070303b8b582ba06",
+	"1909000161000000000000000000000000000000000000000002",
+	"190a0177000000000000000000000000000000000000001d8020",
+	"520b030000000000000000000000000000000000000000020400040000000000000000000000000000000000000000040000"
+	"0000000000000000000000000000000000000309050400626c6f62000074726565",
 };
 
 static void assert_frame(struct link *l, const struct wire_message *m, const char *hex)
@@ -292,7 +304,7 @@ static void assert_frame(struct link *l, const struct wire_message *m, const cha
 	assert_string_equal(got, hex);
 }
 
-/* A frame of one op by a node that works with `lane` and reaches lanes 0 and 3. */
+/* A frame of one op by a node that works with `lane` and can ask lane 3 for UIDs. */
 static void assert_op(struct link *l, struct op *op, uint32_t lane, const char *node, unsigned frame)
 {
 	struct wire_step steps[] = { { STEP_OP, op, { { 0 } } }, { STEP_JOIN, NULL, { { 'j' } } } };
@@ -300,26 +312,30 @@ static void assert_op(struct link *l, struct op *op, uint32_t lane, const char *
 				  .ref = VIEW("a@example.org"),
 				  .steps = { { { 'b' } }, { { (uint8_t)('0' + frame - 1) } }, steps, 2 } };
 
-	op->reachable = lane_set_of_bits(9);
+	op->reachable = lane_set_of_bits(8);
 	op->lane = lane;
 	op->node = view_str(node);
 	op->author = m.ref;
 	op->time = NOW;
-	assert_frame(l, &m, frames_1[frame]);
+	assert_frame(l, &m, frames_9[frame]);
 	op_unref(&op);
 }
 
-static void version_1_stays_as_it_was(void **state)
+static void version_9_stays_as_it_was(void **state)
 {
-	struct link l = link_open(1);
-	struct wire_message hello = { .type = WIRE_HELLO, .hello = { 1, 1, 1, { { 'd' } } } };
+	struct link l = link_open();
+	struct wire_message hello = { .type = WIRE_HELLO, .hello = { 9, 9, 6, { { 'd' } }, 70, 6, true } };
 	struct wire_message reach = { .type = WIRE_REACH, .lanes = lane_set_of_bits(0x8001) };
 	struct op *deliver = op_create(OP_DELIVER), *settle = op_create(OP_SETTLE);
+	struct wire_want want = { .id = { { 'w' } }, .from = 7, .form = WANT_RANGE, .max = 4096 };
+	struct wire_object objects[] = { { .type = OBJECT_TREE, .len = 4, .octets = VIEW("tree") },
+					 { .lacking = true, .is_unavailable = true },
+					 { .type = OBJECT_BLOB, .len = 9, .from = 5, .octets = VIEW("blob") } };
 
 	(void)state;
 	hello.lanes = lane_set_of_bits(9);
-	assert_frame(&l, &hello, frames_1[0]);
-	assert_frame(&l, &reach, frames_1[1]);
+	assert_frame(&l, &hello, frames_9[0]);
+	assert_frame(&l, &reach, frames_9[1]);
 	lane_set_unref(&hello.lanes);
 	lane_set_unref(&reach.lanes);
 	assert_op(&l, flag_op(70, NOW), 2, "north", 2);
@@ -330,6 +346,10 @@ static void version_1_stays_as_it_was(void **state)
 	settle->writer = 15;
 	assert_op(&l, settle, 2, "north", 5);
 	assert_op(&l, op_create(OP_SHARE), 2, "north", 6);
+	assert_frame(&l, &(struct wire_message){ .type = WIRE_PING, .number = 3, .clock_s = NOW }, frames_9[7]);
+	assert_frame(&l, &(struct wire_message){ .type = WIRE_ACK, .ref = VIEW("a"), .partial = true }, frames_9[8]);
+	assert_frame(&l, &(struct wire_message){ .type = WIRE_WANT, .wants = &want, .n = 1 }, frames_9[9]);
+	assert_frame(&l, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = 3 }, frames_9[10]);
 	link_close(&l);
 }
 
@@ -363,13 +383,14 @@ static void too_much(struct maker *k, struct wire_message *m, struct wire_step *
 
 static void what_does_not_fit_leaves_the_context_alone(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct wire_message m, got;
 	struct wire_step step;
 	struct maker k;
 	struct buf small;
 
-	maker_open(&k, version_of(state), 5);
+	(void)state;
+	maker_open(&k, 5);
 	buf_init(&small, 30);
 	for (unsigned i = 0; i < 60; i++) {
 		too_much(&k, &m, &step);
@@ -392,12 +413,13 @@ static void what_does_not_fit_leaves_the_context_alone(void **state)
 
 static void the_largest_blob_fits(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct oid head = { { 1 } };
 	struct blob *blob;
 	struct maker k;
 
-	maker_open(&k, version_of(state), 6);
+	(void)state;
+	maker_open(&k, 6);
 	assert_true(wire_blob_fits(WIRE_BLOB_MAX));
 	assert_false(wire_blob_fits(WIRE_BLOB_MAX + 1));
 	blob = noise(&k, WIRE_BLOB_MAX);
@@ -409,11 +431,12 @@ static void the_largest_blob_fits(void **state)
 
 static void parts_past_their_bounds_are_not_sent(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct op *op = op_create(OP_CREATE);
 	struct wire_step step = { STEP_OP, op, { { 0 } } };
 	struct wire_message m = { .type = WIRE_STEPS, .ref = VIEW("a"), .steps = { .steps = &step, .n = 1 } };
 
+	(void)state;
 	op->name = view_of(arena_alloc(&op->arena, MAILBOX_NAME_MAX + 1), MAILBOX_NAME_MAX + 1);
 	assert_false(wire_put(l.from, &m, &l.octets));
 	op->name = VIEW("a");
@@ -435,39 +458,11 @@ static void parts_past_their_bounds_are_not_sent(void **state)
 
 /* Bounds. ---------------------------------------------------------------------------------------------------------- */
 
-static void version_1_is_not_told_what_it_does_not_know(void **state)
-{
-	struct link one = link_open(1), two = link_open(2);
-	struct op *op = op_create(OP_SETTLE);
-	struct wire_step step = { STEP_OP, op, { { 0 } } };
-	struct wire_message m = { .type = WIRE_STEPS, .ref = VIEW("a"), .steps = { .steps = &step, .n = 1 } };
-
-	(void)state;
-	op->lane = op->writer = 15;
-	assert_true(wire_put(one.from, &m, &one.octets));
-	op->lane = 16;
-	assert_false(wire_put(one.from, &m, &one.octets));
-	assert_true(wire_put(two.from, &m, &two.octets));
-	op->lane = 0;
-	op->writer = 16;
-	assert_false(wire_put(one.from, &m, &one.octets));
-	assert_true(wire_put(two.from, &m, &two.octets));
-	op->writer = 0;
-	op->reachable = lane_set_create(&(uint32_t){ 16 }, 1);
-	assert_false(wire_put(one.from, &m, &one.octets));
-	assert_true(wire_put(two.from, &m, &two.octets));
-	lane_set_unref(&op->reachable);
-	op->kind = OP_SHARE + 1;
-	assert_false(wire_put(one.from, &m, &one.octets));
-	op_unref(&op);
-	link_close(&one);
-	link_close(&two);
-}
-
 static void names_past_the_table_are_told_in_full(void **state)
 {
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 
+	(void)state;
 	for (unsigned i = 0; i < WIRE_REFS_MAX + 100; i++) {
 		char name[32];
 		struct wire_message m = { .type = WIRE_ACK }, got;
@@ -486,9 +481,10 @@ static void names_past_the_table_are_told_in_full(void **state)
 
 static void so_are_nodes(void **state)
 {
-	unsigned many = version_of(state) < 2 ? WIRE_NODES_MAX_1 + 10 : WIRE_NODES_MAX + 10;
-	struct link l = link_open(version_of(state));
+	unsigned many = WIRE_NODES_MAX + 10;
+	struct link l = link_open();
 
+	(void)state;
 	for (unsigned i = 0; i < 3 * many; i++) {
 		struct op *op = op_create(OP_SHARE);
 		struct wire_step step = { STEP_OP, op, { { 0 } } };
@@ -512,10 +508,11 @@ static void blobs_come_back_however_many_passed(void **state)
 {
 	struct blob *blobs[100];
 	struct oid head = { { 1 } };
-	struct link l = link_open(version_of(state));
+	struct link l = link_open();
 	struct maker k;
 
-	maker_open(&k, version_of(state), 8);
+	(void)state;
+	maker_open(&k, 8);
 	for (unsigned i = 0; i < 100; i++)
 		blobs[i] = noise(&k, i % 4 ? maker_below(&k, 2000) : WIRE_RING_BLOB_MAX - 1 + i % 3);
 	for (unsigned i = 0; i < 1500; i++) {
@@ -531,50 +528,23 @@ static void blobs_come_back_however_many_passed(void **state)
 	link_close(&l);
 }
 
-static void only_version_3_is_told_facts(void **state)
-{
-	const struct wire_message m = { .type = WIRE_FACTS, .text = VIEW("one") };
-	struct wire_message got;
-
-	(void)state;
-	for (unsigned version = 1; version <= 3; version++) {
-		struct wire_context *from = context_open(version), *to = context_open(2);
-		struct buf octets;
-
-		buf_init(&octets, 100);
-		assert_int_equal(wire_put(from, &m, &octets), version == 3);
-		if (version == 3)
-			assert_int_equal(wire_take(to, &octets, &got, NULL), FAIL_REFUSED);
-		buf_finish(&octets);
-		wire_context_destroy(&from);
-		wire_context_destroy(&to);
-	}
-}
-
-#define IN_EACH_VERSION(claim) cmocka_unit_test_prestate(claim, &versions[0]), cmocka_unit_test_prestate(claim, &versions[1])
-
 int main(void)
 {
-	static unsigned versions[] = { 1, 2, 3, 4 };
 	const struct CMUnitTest tests[] = {
-		IN_EACH_VERSION(everything_comes_back),
-		cmocka_unit_test_prestate(everything_comes_back, &versions[2]),
-		cmocka_unit_test_prestate(everything_comes_back, &versions[3]),
-		cmocka_unit_test(only_version_3_is_told_facts),
-		IN_EACH_VERSION(an_octet_at_a_time_it_is_the_same),
-		IN_EACH_VERSION(an_op_may_be_kept),
-		IN_EACH_VERSION(a_flag_costs_little),
+		cmocka_unit_test(everything_comes_back),
+		cmocka_unit_test(an_octet_at_a_time_it_is_the_same),
+		cmocka_unit_test(an_op_may_be_kept),
+		cmocka_unit_test(a_flag_costs_little),
 		cmocka_unit_test(a_flag_costs_the_same_in_a_large_cluster),
-		IN_EACH_VERSION(an_ack_costs_its_id_and_little_more),
-		IN_EACH_VERSION(a_delivery_costs_the_deflated_message_and_little_more),
-		cmocka_unit_test(version_1_stays_as_it_was),
-		IN_EACH_VERSION(what_does_not_fit_leaves_the_context_alone),
-		IN_EACH_VERSION(the_largest_blob_fits),
-		IN_EACH_VERSION(parts_past_their_bounds_are_not_sent),
-		cmocka_unit_test(version_1_is_not_told_what_it_does_not_know),
-		IN_EACH_VERSION(names_past_the_table_are_told_in_full),
-		IN_EACH_VERSION(so_are_nodes),
-		IN_EACH_VERSION(blobs_come_back_however_many_passed),
+		cmocka_unit_test(an_ack_costs_its_id_and_little_more),
+		cmocka_unit_test(a_delivery_costs_the_deflated_message_and_little_more),
+		cmocka_unit_test(version_9_stays_as_it_was),
+		cmocka_unit_test(what_does_not_fit_leaves_the_context_alone),
+		cmocka_unit_test(the_largest_blob_fits),
+		cmocka_unit_test(parts_past_their_bounds_are_not_sent),
+		cmocka_unit_test(names_past_the_table_are_told_in_full),
+		cmocka_unit_test(so_are_nodes),
+		cmocka_unit_test(blobs_come_back_however_many_passed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

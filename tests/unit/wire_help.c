@@ -2,22 +2,9 @@
 
 #include "lib/base/banned.h"
 
-unsigned version_of(void **state)
+struct link link_open(void)
 {
-	return *(const unsigned *)*state;
-}
-
-struct wire_context *context_open(unsigned version)
-{
-	struct wire_context *c = wire_context_create();
-
-	wire_speak(c, version);
-	return c;
-}
-
-struct link link_open(unsigned version)
-{
-	struct link l = { context_open(version), context_open(version), { 0 } };
+	struct link l = { wire_context_create(), wire_context_create(), { 0 } };
 
 	buf_init(&l.octets, OUT_MAX);
 	return l;
@@ -48,9 +35,9 @@ void link_take(struct link *l, struct wire_message *out)
 
 /* Making. ---------------------------------------------------------------------------------------------------------- */
 
-void maker_open(struct maker *k, unsigned version, uint64_t seed)
+void maker_open(struct maker *k, uint64_t seed)
 {
-	*k = (struct maker){ .version = version };
+	*k = (struct maker){};
 	rng_seed(&k->rng, seed);
 	arena_init(&k->arena);
 }
@@ -93,7 +80,7 @@ struct view maker_octets(struct maker *k, struct arena *arena, size_t len)
 
 static uint32_t any_lane(struct maker *k)
 {
-	return (uint32_t)number(k, k->version < 2 ? 15 : WIRE_LANE_MAX);
+	return (uint32_t)number(k, WIRE_LANE_MAX);
 }
 
 static struct lane_set *any_lanes(struct maker *k)
@@ -241,7 +228,7 @@ static void fill(struct maker *k, struct op *op)
 	default:
 		break;
 	}
-	if (k->version >= 2 && (op->kind == OP_MOVE || op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_UNDELETE))
+	if (op->kind == OP_MOVE || op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_UNDELETE)
 		op->on = maker_below(k, 2);
 	if (op->kind != OP_SHARE && op->kind != OP_FORMAT && op->kind != OP_FORGET && (!selects || maker_below(k, 4) == 0))
 		op->name = text(k, a, op->kind == OP_SETTING ? SETTING_LEN_MAX : MAILBOX_NAME_MAX);
@@ -257,16 +244,14 @@ static enum op_kind any_kind(struct maker *k)
 	enum op_kind kind;
 
 	do
-		kind = (enum op_kind)maker_below(k, k->version < 2 ? OP_SHARE + 1 : OP_FORGET + 1);
+		kind = (enum op_kind)maker_below(k, OP_FORGET + 1);
 	while (kind == OP_FIRST);
 	return kind;
 }
 
-/* What version 2 tells of them: the one that is asked for UIDs. */
+/* What a step tells of them: the one that is asked for UIDs. */
 static struct lane_set *any_reachable(struct maker *k, enum op_kind kind)
 {
-	if (k->version < 2)
-		return maker_below(k, 4) ? lane_set_of_bits(3) : any_lanes(k);
 	return (kind <= OP_MOVE || kind == OP_UNDELETE) && maker_below(k, 2) ? lane_set_create(&(uint32_t){ any_lane(k) }, 1) : NULL;
 }
 
@@ -330,12 +315,12 @@ static void any_small(struct maker *k, struct wire_message *m)
 	if (m->type == WIRE_HELLO) {
 		struct wire_hello *h = &m->hello;
 
-		h->version = k->version < 2 ? 1 : 2 + (unsigned)number(k, 1000);
-		h->version_least = (unsigned)maker_below(k, h->version + 1);
+		h->version = WIRE_VERSION + (unsigned)number(k, 1000);
+		h->version_least = (unsigned)maker_below(k, WIRE_VERSION + 1);
 		h->format = (unsigned)number(k, UINT32_MAX);
 		h->directory = any_id(k);
-		h->lane = k->version < 2 ? 0 : any_lane(k);
-		h->format_max = k->version < 2 ? 0 : (unsigned)number(k, UINT32_MAX);
+		h->lane = any_lane(k);
+		h->format_max = (unsigned)number(k, UINT32_MAX);
 		m->lanes = k->lanes = any_lanes(k);
 	} else if (m->type == WIRE_REACH) {
 		m->lanes = k->lanes = any_lanes(k);
@@ -348,14 +333,13 @@ static void any_small(struct maker *k, struct wire_message *m)
 	} else {
 		m->number = number(k, UINT64_MAX);
 		m->lacking = m->type == WIRE_PONG ? number(k, UINT64_MAX) : 0;
-		m->clock_s = k->version >= 4 ? number(k, UINT64_MAX) : 0;
+		m->clock_s = number(k, UINT64_MAX);
 	}
 }
 
 struct wire_message maker_message(struct maker *k)
 {
-	static const enum wire_type last[] = { 0, WIRE_OBJECTS, WIRE_OTHERS, WIRE_FACTS, WIRE_FACTS };
-	struct wire_message m = { .type = (enum wire_type)(1 + maker_below(k, last[k->version])) };
+	struct wire_message m = { .type = (enum wire_type)(1 + maker_below(k, WIRE_FACTS)) };
 
 	maker_clear(k);
 	if (m.type == WIRE_HEAD || m.type == WIRE_ACK || m.type == WIRE_OTHERS) {

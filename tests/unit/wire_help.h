@@ -11,17 +11,13 @@
 
 #define OUT_MAX (64u << 20)
 
-/* Most of what is claimed holds in each version: those tests have the version as their state. */
-unsigned version_of(void **state);
-
 /* One direction of a link. */
 struct link {
 	struct wire_context *from, *to;
 	struct buf octets;
 };
 
-struct link link_open(unsigned version);
-struct wire_context *context_open(unsigned version);
+struct link link_open(void);
 void link_close(struct link *l);
 /* The octets of the frame. */
 size_t link_put(struct link *l, const struct wire_message *m);
@@ -35,10 +31,9 @@ struct maker {
 	unsigned n_ops;
 	struct blob *blobs[8]; /* that come again */
 	struct lane_set *lanes;
-	unsigned version; /* that knows what is made */
 };
 
-void maker_open(struct maker *k, unsigned version, uint64_t seed);
+void maker_open(struct maker *k, uint64_t seed);
 void maker_close(struct maker *k);
 uint64_t maker_below(struct maker *k, uint64_t n);
 struct view maker_octets(struct maker *k, struct arena *arena, size_t len);

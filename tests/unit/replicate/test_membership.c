@@ -218,11 +218,11 @@ static void assert_new_lane(uint32_t image, const uint32_t had[2])
 
 /* Tests. ----------------------------------------------------------------------------------------------------------- */
 
-static void takes_no_lane_before_it_has_the_directory(unsigned version)
+static void it_takes_no_lane_before_it_has_the_directory_of_who_told(void **state)
 {
 	uint32_t image = own_lane(), had[2] = { south_moves_on(), south_moves_on() };
 
-	north(test->world)->version = version;
+	(void)state;
 	side_reopen(north(test->world));
 	test->slow = true;
 	world_link(test->world);
@@ -236,18 +236,6 @@ static void takes_no_lane_before_it_has_the_directory(unsigned version)
 	assert_false(test->standing.held);
 	assert_int_equal(test->taken, 1);
 	assert_new_lane(image, had);
-}
-
-static void it_takes_no_lane_before_it_has_the_directory_of_who_told(void **state)
-{
-	(void)state;
-	takes_no_lane_before_it_has_the_directory(0);
-}
-
-static void nor_before_it_has_that_of_an_older_program(void **state)
-{
-	(void)state;
-	takes_no_lane_before_it_has_the_directory(1);
 }
 
 static void it_does_not_wait_for_what_the_peer_changes_afterwards(void **state)
@@ -347,7 +335,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		CLAIM(it_takes_no_lane_before_it_has_the_directory_of_who_told),
-		CLAIM(nor_before_it_has_that_of_an_older_program),
 		CLAIM(it_does_not_wait_for_what_the_peer_changes_afterwards),
 		CLAIM(it_goes_on_while_who_told_is_away),
 		CLAIM(it_refuses_changes_while_it_is_said_to_be_removed),

@@ -36,7 +36,6 @@ struct mesh {
 	int64_t now_ms;
 	uint64_t octets; /* bytes transferred, including TLS overhead */
 	bool cut[NODES][NODES];
-	bool older; /* node 0 speaks version 1 */
 };
 
 /* The worker's side. ----------------------------------------------------------------------------------------------- */
@@ -244,8 +243,7 @@ static void begin(struct mesh *m, unsigned number)
 							 .jobs = n->jobs,
 							 .home = &n->q,
 							 .clock = &n->clock,
-							 .me = n->id,
-							 .version = m->older && number == 0 ? 1 : 0 });
+							 .me = n->id });
 	n->exchange.peers = n->peers;
 	n->keeper = keeper_create(&n->env, USER);
 	for (unsigned i = 0; i < NODES; i++)
@@ -303,12 +301,11 @@ static void disconnect(struct mesh *m, unsigned a, unsigned b)
 	link_close(&m->nodes[b].links[a]);
 }
 
-static int setup_mesh(void **state, bool older)
+static int setup(void **state)
 {
 	struct mesh *m = mem_zalloc(sizeof(*m));
 
 	m->now_ms = 1732287160000;
-	m->older = older;
 	for (unsigned i = 0; i < NODES; i++)
 		begin(m, i);
 	settle(m);
@@ -319,16 +316,6 @@ static int setup_mesh(void **state, bool older)
 	pass(m, WHILE);
 	*state = m;
 	return 0;
-}
-
-static int setup(void **state)
-{
-	return setup_mesh(state, false);
-}
-
-static int setup_older(void **state)
-{
-	return setup_mesh(state, true);
 }
 
 static int teardown(void **state)
@@ -431,17 +418,6 @@ static void a_change_costs_as_much_as_there_are_nodes(void **state)
 	assert_in_range(cost(m, "a message, on a node that does not give UIDs"), 1, NODES * 480);
 }
 
-static void a_change_of_an_older_node_is_passed_on_by_all(void **state)
-{
-	struct mesh *m = *state;
-
-	deliver_one(m);
-	flag(m, 0, FLAG_SEEN);
-	(void)cost(m, "a flag, on an older node");
-	flag(m, 1, FLAG_DRAFT);
-	(void)cost(m, "a flag, with an older node among them");
-}
-
 /* Node 0 sends to node 1, then goes silent. */
 static void tell_only_one(struct mesh *m)
 {
@@ -504,7 +480,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 #define CLAIM(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 		CLAIM(a_change_costs_as_much_as_there_are_nodes),
-		cmocka_unit_test_setup_teardown(a_change_of_an_older_node_is_passed_on_by_all, setup_older, teardown),
 		CLAIM(what_one_cannot_tell_is_told_by_another),
 		CLAIM(so_it_is_if_the_links_break),
 		CLAIM(a_change_of_its_own_a_node_tells_at_once),

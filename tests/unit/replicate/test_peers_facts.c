@@ -61,27 +61,6 @@ static void a_peer_hears_them_at_once_or_when_it_is_linked(void **state)
 	assert_int_equal(octets_of(w), octets); /* nothing is resent */
 }
 
-static void an_older_peer_goes_on_without_them(void **state)
-{
-	struct world *w = *state;
-
-	for (unsigned version = 1; version <= 2; version++) {
-		south(w)->version = version;
-		side_reopen(north(w));
-		side_reopen(south(w));
-		note(north(w), version == 1 ? "one" : "two");
-		world_link(w);
-		world_settle(w);
-		note(north(w), version == 1 ? "three" : "four");
-		note(south(w), version == 1 ? "five" : "six");
-		world_settle(w);
-		assert_false(link_is_over(north(w)->link) || link_is_over(south(w)->link));
-		assert_int_equal(link_version(north(w)->link), version);
-	}
-	assert_false(knows(south(w), "one") || knows(south(w), "two") || knows(south(w), "three"));
-	assert_false(knows(north(w), "five") || knows(north(w), "six"));
-}
-
 static void a_limited_node_hears_them_and_is_not_believed(void **state)
 {
 	struct world *w = *state;
@@ -151,7 +130,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_peer_hears_them_at_once_or_when_it_is_linked, setup, teardown),
-		cmocka_unit_test_setup_teardown(an_older_peer_goes_on_without_them, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_limited_node_hears_them_and_is_not_believed, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_limited_node_gets_no_label_key_and_may_send_few, setup, teardown),
 		cmocka_unit_test_setup_teardown(many_come_in_pieces, setup, teardown),

@@ -121,18 +121,6 @@ static void a_limited_node_gets_no_answer(void **state)
 	assert_failed(&a, "it answers only nodes that hold all users");
 }
 
-static void an_older_node_is_not_asked(void **state)
-{
-	struct asking a;
-
-	south(*state)->version = QUERY_WIRE_VERSION - 1;
-	link_both(*state);
-	ask(*state, &a, "echo", VIEW("hello"));
-	assert_failed(&a, "it runs an older release; upgrade it");
-	world_settle(*state);
-	assert_false(link_is_over(north(*state)->link));
-}
-
 static void a_late_answer_is_ignored(void **state)
 {
 	struct world *w = *state;
@@ -178,7 +166,6 @@ int main(void)
 		TEST(requests_and_answers_are_bounded),
 		TEST(queries_beyond_the_limit_are_refused),
 		TEST(a_limited_node_gets_no_answer),
-		TEST(an_older_node_is_not_asked),
 		TEST(a_late_answer_is_ignored),
 		TEST(a_link_may_close_while_queries_are_answered),
 	};

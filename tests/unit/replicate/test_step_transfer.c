@@ -184,14 +184,12 @@ static void a_link_may_end_during_a_transfer(void **state)
 	blob_unref(&message);
 }
 
-static void an_old_peer_is_a_copy_once_it_has_read_the_body(void **state)
+static void a_peer_is_a_copy_once_it_has_read_the_body(void **state)
 {
 	struct world *w = *state;
 	struct blob *body = noise(w, MB);
 	struct replica_message *m = replica_message_create(WIRE_WANT, &body->id);
 
-	south(w)->version = 1;
-	side_reopen(south(w));
 	(void)linked(state);
 	m->wants = mem_array(m->n_wants = 1, sizeof(m->wants[0]));
 	m->wants[0] = (struct wire_want){ .id = body->id, .from = body->len - 1 };
@@ -219,7 +217,7 @@ int main(void)
 		CLAIM(a_body_of_another_length_ends_the_link),
 		CLAIM(a_limited_peer_cannot_name_a_body_that_is_here),
 		CLAIM(a_link_may_end_during_a_transfer),
-		CLAIM(an_old_peer_is_a_copy_once_it_has_read_the_body),
+		CLAIM(a_peer_is_a_copy_once_it_has_read_the_body),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

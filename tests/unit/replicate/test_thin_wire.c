@@ -1,4 +1,4 @@
-/* What thin nodes and slow links need of replicate/: the policy, deltas, frames of versions 5 and 6, and patience. */
+/* What thin nodes and slow links need of replicate/: the policy, deltas, frames, and patience. */
 #include "tests/unit/peers_help.h"
 
 #include "lib/base/limits.h"
@@ -55,16 +55,14 @@ static void a_changed_entry_costs_a_few_bytes(void **state)
 	buf_finish(&result);
 }
 
-/* Returns the length of the frame; 0: that version cannot send it. */
-static size_t pass(unsigned version, bool to_thin, const struct wire_message *m, struct wire_message *got)
+/* Returns the length of the frame; 0: it cannot be sent. */
+static size_t pass(bool to_thin, const struct wire_message *m, struct wire_message *got)
 {
 	struct wire_context *from = wire_context_create(), *to = wire_context_create();
 	struct buf frame;
 	size_t len;
 
 	buf_init(&frame, WIRE_FRAME_MAX);
-	wire_speak(from, version);
-	wire_speak(to, version);
 	if (to_thin)
 		wire_name_messages(from);
 	len = wire_put(from, m, &frame) ? frame.len : 0;
@@ -76,7 +74,7 @@ static size_t pass(unsigned version, bool to_thin, const struct wire_message *m,
 	return len;
 }
 
-static void only_version_5_has_forms_of_wants(void **state)
+static void a_want_keeps_its_form(void **state)
 {
 	struct wire_want wants[] = { { .from = 7, .form = WANT_RANGE, .max = 4096 },
 				     { .form = WANT_OUTLINE },
@@ -85,14 +83,13 @@ static void only_version_5_has_forms_of_wants(void **state)
 	struct wire_message got = { 0 };
 
 	(void)state;
-	assert_int_equal(pass(4, false, &m, &got), 0);
-	assert_int_not_equal(pass(5, false, &m, &got), 0);
+	assert_int_not_equal(pass(false, &m, &got), 0);
 	assert_memory_equal(&got.wants[2].base, &wants[2].base, OID_LEN);
 	assert_true(got.wants[0].from == 7 && got.wants[0].max == 4096 && got.wants[1].form == WANT_OUTLINE);
 	wire_message_finish(&got);
 }
 
-static void a_message_in_parts_is_a_reference_from_version_9_on(void **state)
+static void a_message_in_parts_is_a_reference(void **state)
 {
 	const struct view text = VIEW("Subject: s\r\n\r\nYWJj\r\n");
 	const struct parts_range body = { 14, 6, true };
@@ -106,9 +103,8 @@ static void a_message_in_parts_is_a_reference_from_version_9_on(void **state)
 	op_add_message(step.op, blob_create(text), 0, FLAG_SEEN, NULL, 0);
 	step.op->messages[0].parts = parts_create(text, &body, 1);
 	step.op->places = &place;
-	assert_int_equal(pass(8, false, &m, &got), 0);
-	assert_int_equal(pass(9, true, &m, &got), 0);
-	assert_int_not_equal(pass(9, false, &m, &got), 0);
+	assert_int_equal(pass(true, &m, &got), 0);
+	assert_int_not_equal(pass(false, &m, &got), 0);
 	op = got.steps.steps[0].op;
 	assert_true(op->messages[0].promised && op->messages[0].parts->is_promised);
 	assert_oid(&op->messages[0].parts->id, &step.op->messages[0].parts->id);
@@ -118,19 +114,15 @@ static void a_message_in_parts_is_a_reference_from_version_9_on(void **state)
 	op_unref(&step.op);
 }
 
-static void an_ack_is_partial_from_version_9_on(void **state)
+static void an_ack_may_be_partial(void **state)
 {
 	const struct wire_message m = { .type = WIRE_ACK, .ref = ANNA, .partial = true };
+	struct wire_message got = { 0 };
 
 	(void)state;
-	for (unsigned version = 8; version <= 9; version++) {
-		struct wire_message got = { 0 };
-
-		assert_int_not_equal(pass(version, false, &m, &got), 0);
-		assert_int_equal(got.partial, version == 9);
-		assert_false(got.complete);
-		wire_message_finish(&got);
-	}
+	assert_int_not_equal(pass(false, &m, &got), 0);
+	assert_true(got.partial && !got.complete);
+	wire_message_finish(&got);
 }
 
 static void a_named_message_goes_on_only_to_thin_peers(void **state)
@@ -143,16 +135,16 @@ static void a_named_message_goes_on_only_to_thin_peers(void **state)
 
 	(void)state;
 	op_add_message(step.op, blob_create(view_of(bytes, sizeof(bytes))), 0, FLAG_SEEN, NULL, 0);
-	assert_in_range(pass(5, true, &m, &got), 1, 130);
+	assert_in_range(pass(true, &m, &got), 1, 130);
 	named = &got.steps.steps[0].op->messages[0];
 	assert_true(named->promised && named->flags == FLAG_SEEN && named->blob->len == sizeof(bytes));
 	assert_oid(&named->blob->id, &step.op->messages[0].blob->id);
-	assert_int_equal(pass(5, false, &got, &onward), 0);
+	assert_int_equal(pass(false, &got, &onward), 0);
 	wire_message_finish(&got);
 	op_unref(&step.op);
 }
 
-static void a_sealed_message_travels_as_its_piece_from_version_8_on(void **state)
+static void a_sealed_message_travels_as_its_piece(void **state)
 {
 	const struct view text = VIEW("Subject: secret\r\n\r\n");
 	const struct age_key public = age_public(&(struct age_key){ { 1, 1 } });
@@ -163,17 +155,16 @@ static void a_sealed_message_travels_as_its_piece_from_version_8_on(void **state
 	(void)state;
 	op_add_message(step.op, blob_create(text), 0, 0, NULL, 0);
 	step.op->messages[0].parts = pieces_seal(text, &public, rng_system());
-	assert_int_equal(pass(7, false, &m, &got), 0);
 	for (unsigned to_thin = 0; to_thin < 2; to_thin++) {
 		struct wire_message onward = { 0 };
 		const struct op_message *sealed;
 
-		assert_int_not_equal(pass(8, to_thin, &m, &got), 0);
+		assert_int_not_equal(pass(to_thin, &m, &got), 0);
 		sealed = &got.steps.steps[0].op->messages[0];
 		assert_true(sealed->promised && sealed->blob->len == text.len && sealed->parts->is_promised == to_thin);
 		assert_oid(&sealed->blob->id, &step.op->messages[0].blob->id);
 		assert_oid(&sealed->parts->id, &step.op->messages[0].parts->id);
-		assert_int_equal(pass(8, false, &got, &onward) == 0, to_thin);
+		assert_int_equal(pass(false, &got, &onward) == 0, to_thin);
 		wire_message_finish(&onward);
 		wire_message_finish(&got);
 	}
@@ -207,11 +198,11 @@ static struct wire_object piece_of(enum object_type type, struct view bytes)
 }
 
 /* Returns the length of the frame. */
-static size_t pass_objects(unsigned version, struct wire_object *objects, unsigned n)
+static size_t pass_objects(struct wire_object *objects, unsigned n)
 {
 	struct wire_message got = { 0 };
 	size_t len =
-		pass(version, false, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = n }, &got);
+		pass(false, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = n }, &got);
 
 	assert_int_equal(got.n, n);
 	for (unsigned i = 0; i < got.n; i++)
@@ -220,7 +211,7 @@ static size_t pass_objects(unsigned version, struct wire_object *objects, unsign
 	return len;
 }
 
-static void version_6_sends_trees_in_fewer_bytes_also_among_other_objects(void **state)
+static void trees_cost_fewer_bytes_than_blobs_also_among_other_objects(void **state)
 {
 	struct wire_object objects[] = { piece_of(OBJECT_BLOB, VIEW("text")),
 					 { .lacking = false },
@@ -228,12 +219,15 @@ static void version_6_sends_trees_in_fewer_bytes_also_among_other_objects(void *
 					 piece_of(OBJECT_TREE, VIEW("delta")),
 					 piece_of(OBJECT_TREE, VIEW_NONE) };
 	struct buf entries;
+	size_t as_blob;
 
 	(void)state;
 	make_entries(&entries);
-	objects[1] = piece_of(OBJECT_TREE, buf_view(&entries));
+	objects[1] = piece_of(OBJECT_BLOB, buf_view(&entries));
 	objects[3].is_delta = true;
-	assert_in_range(pass_objects(6, objects, 5), 36 * ENTRIES, pass_objects(5, objects, 5) * 8 / 10);
+	as_blob = pass_objects(objects, 5);
+	objects[1].type = OBJECT_TREE;
+	assert_in_range(pass_objects(objects, 5), 36 * ENTRIES, as_blob * 8 / 10);
 	buf_finish(&entries);
 }
 
@@ -246,11 +240,11 @@ static void trees_that_are_cut_or_fill_several_runs_arrive_intact(void **state)
 	make_entries(&entries);
 	for (unsigned i = 0; i < 8; i++)
 		objects[i] = piece_of(OBJECT_TREE, buf_view(&entries));
-	(void)pass_objects(6, objects, 8);
+	(void)pass_objects(objects, 8);
 	for (size_t len = 1; len < 300; len++) {
 		objects[0].octets = view_sub(buf_view(&entries), 0, len);
 		objects[1].octets = view_sub(buf_view(&entries), len, 200);
-		(void)pass_objects(6, objects, 2);
+		(void)pass_objects(objects, 2);
 	}
 	buf_finish(&entries);
 }
@@ -278,20 +272,18 @@ static void columns_that_do_not_match_are_refused(void **state)
 	buf_finish(&out);
 }
 
-static void empty_buckets_cost_little_from_version_6_on(void **state)
+static void empty_buckets_cost_little(void **state)
 {
 	struct wire_message m = { .type = WIRE_DIGEST, .digest = { .level = 1, .sums[77] = 0x0123456789abcdef } };
 	struct wire_message got = { 0 };
 
 	(void)state;
-	assert_int_equal(pass(5, false, &m, &got), 4 + sizeof(m.digest.sums));
-	wire_message_finish(&got);
-	assert_in_range(pass(6, false, &m, &got), 1, 60);
+	assert_in_range(pass(false, &m, &got), 1, 60);
 	assert_memory_equal(got.digest.sums, m.digest.sums, sizeof(m.digest.sums));
 	wire_message_finish(&got);
 	for (unsigned i = 0; i < WIRE_BUCKETS; i++)
 		memcpy(&m.digest.sums[i], object_id(OBJECT_BLOB, view_of(&i, sizeof(i))).at, sizeof(m.digest.sums[i]));
-	assert_int_equal(pass(6, false, &m, &got), 5 + sizeof(m.digest.sums));
+	assert_int_equal(pass(false, &m, &got), 5 + sizeof(m.digest.sums));
 	assert_memory_equal(got.digest.sums, m.digest.sums, sizeof(m.digest.sums));
 	wire_message_finish(&got);
 }
@@ -324,15 +316,15 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_longest_name_decides_as_users_type_it),
 		cmocka_unit_test(a_changed_entry_costs_a_few_bytes),
-		cmocka_unit_test(only_version_5_has_forms_of_wants),
+		cmocka_unit_test(a_want_keeps_its_form),
 		cmocka_unit_test(a_named_message_goes_on_only_to_thin_peers),
-		cmocka_unit_test(a_message_in_parts_is_a_reference_from_version_9_on),
-		cmocka_unit_test(an_ack_is_partial_from_version_9_on),
-		cmocka_unit_test(a_sealed_message_travels_as_its_piece_from_version_8_on),
-		cmocka_unit_test(version_6_sends_trees_in_fewer_bytes_also_among_other_objects),
+		cmocka_unit_test(a_message_in_parts_is_a_reference),
+		cmocka_unit_test(an_ack_may_be_partial),
+		cmocka_unit_test(a_sealed_message_travels_as_its_piece),
+		cmocka_unit_test(trees_cost_fewer_bytes_than_blobs_also_among_other_objects),
 		cmocka_unit_test(trees_that_are_cut_or_fill_several_runs_arrive_intact),
 		cmocka_unit_test(columns_that_do_not_match_are_refused),
-		cmocka_unit_test(empty_buckets_cost_little_from_version_6_on),
+		cmocka_unit_test(empty_buckets_cost_little),
 		cmocka_unit_test_setup_teardown(a_long_frame_on_a_slow_link_is_no_silence, world_setup, world_teardown),
 	};
 

@@ -19,16 +19,19 @@ static void assert_sound(const struct op *op)
 	}
 	assert_true(before <= UID_LAST);
 	for (unsigned i = 0; i < op->n_messages; i++) {
-		struct oid id = object_id(OBJECT_BLOB, view_of(op->messages[i].blob->at, op->messages[i].blob->len));
+		struct oid id;
 
+		if (op->messages[i].promised) /* it has no bytes */
+			continue;
+		id = object_id(OBJECT_BLOB, view_of(op->messages[i].blob->at, op->messages[i].blob->len));
 		assert_true(oid_equal(&id, &op->messages[i].blob->id));
 	}
 }
 
 /* Reads frames until one is refused, or `in` ends. */
-static void read_all(unsigned version, struct view in)
+static void read_all(struct view in)
 {
-	struct wire_context *c = context_open(version);
+	struct wire_context *c = wire_context_create();
 	struct wire_message m;
 	enum fail f;
 
@@ -63,9 +66,10 @@ static void whatever_is_cut_short_is_refused(void **state)
 {
 	struct maker k;
 
-	maker_open(&k, version_of(state), 11);
+	(void)state;
+	maker_open(&k, 11);
 	for (unsigned round = 0; round < 150; round++) {
-		struct link l = link_open(version_of(state));
+		struct link l = link_open();
 		struct wire_message m = maker_message(&k);
 		size_t from, whole = link_put(&l, &m), step = whole / 200 + 1;
 		struct buf cut;
@@ -73,7 +77,7 @@ static void whatever_is_cut_short_is_refused(void **state)
 		from = length_octets(buf_view(&l.octets));
 		buf_init(&cut, OUT_MAX);
 		for (size_t len = 1; len < whole - from; len += step) {
-			struct wire_context *to = context_open(version_of(state));
+			struct wire_context *to = wire_context_create();
 			struct wire_message got;
 
 			buf_clear(&cut);
@@ -92,9 +96,10 @@ static void mutations_do_no_harm(void **state)
 {
 	struct maker k;
 
-	maker_open(&k, version_of(state), 12);
+	(void)state;
+	maker_open(&k, 12);
 	for (unsigned round = 0; round < 100; round++) {
-		struct link l = link_open(version_of(state));
+		struct link l = link_open();
 		struct buf bad;
 
 		for (unsigned i = 0; i < 4; i++) {
@@ -109,7 +114,7 @@ static void mutations_do_no_harm(void **state)
 			for (unsigned n = (unsigned)maker_below(&k, 4); n < 4; n++)
 				bad.at[maker_below(&k, bad.len)] =
 					(uint8_t)maker_below(&k, maker_below(&k, 2) ? 4 : 256);
-			read_all(version_of(state), buf_view(&bad));
+			read_all(buf_view(&bad));
 		}
 		buf_finish(&bad);
 		link_close(&l);
@@ -123,9 +128,9 @@ static void mutations_do_no_harm(void **state)
 	"a\x03" COMMIT COMMIT /* of one step, with its base */
 
 /* Returns the result of parsing a frame with this body. */
-static enum fail answer_to(unsigned version, struct view body)
+static enum fail answer_to(struct view body)
 {
-	struct wire_context *c = context_open(version);
+	struct wire_context *c = wire_context_create();
 	struct wire_message m;
 	struct buf b;
 	enum fail f;
@@ -144,8 +149,8 @@ static enum fail answer_to(unsigned version, struct view body)
 static void good_frames_are_taken(void **state)
 {
 	static const struct view good[] = {
-		VIEW("\x03\x00"),                                                    /* PING 0 */
-		VIEW("\x04\x00\x02"),                                                /* PONG 0, two users */
+		VIEW("\x03\x00\x00"),                                                /* PING 0 */
+		VIEW("\x04\x00\x02\x00"),                                            /* PONG 0, two users */
 		VIEW("\x09\x01" COMMIT),                                             /* ACK of refs/cluster */
 		VIEW(STEPS "\x0f\x00"),                                              /* share */
 		VIEW(STEPS "\x00" COMMIT),                                           /* a merge */
@@ -153,13 +158,20 @@ static void good_frames_are_taken(void **state)
 		VIEW(STEPS "\x06\x00\x02\x06\x00\x00"),                              /* expunge 1:2,3 */
 		VIEW(STEPS "\x06\x00\x01\xf8\xff\xff\xff\x3f"),                      /* expunge UID_LAST */
 		VIEW(STEPS "\x05\x00\x00\x08"),                                      /* flags: add \Seen to none */
-		VIEW(STEPS "\x06\x04\x0f\x03\x00\x01n\x00"),                         /* expunge none, lane 15 */
 		VIEW(STEPS "\x02\x00sssssssssssssss!\x01\x00\x00\x00\x00\x01\x00x"), /* append of "x" */
+		VIEW("\x05\x00"),                                                        /* REACH: none */
+		VIEW("\x05\x02\x10\xee\xff\x0f"),                                        /* 16, WIRE_LANE_MAX */
+		VIEW(STEPS "\x06\x04\x00\xff\xff\x0f\x01n\x00"),                         /* expunge none, that lane */
+		VIEW(STEPS "\x0e\x00\xff\xff\x0f"),                                      /* settle: the writer */
+		VIEW(STEPS "\x02\x40\x10sssssssssssssss!\x00"),                          /* append of none, asks 16 */
+		VIEW("\x01\x0a\x09\x06" COMMIT "\x05\x03\x00\x01\x0d\x10\x06\x00 and more"), /* HELLO: reaches 0, 2, 16 */
+		VIEW("\x01\x01\x01\x01" COMMIT "\x05"), /* HELLO of version 1 */
+		VIEW("\x01\x0a\x0a\x07" COMMIT "\xff"), /* … and of a later one, with other fields */
 	};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
-		if (answer_to(1, good[i]) != FAIL_NONE)
+		if (answer_to(good[i]) != FAIL_NONE)
 			fail_msg("frame %zu was refused", i);
 }
 
@@ -170,12 +182,11 @@ static void bad_frames_are_refused(void **state)
 		const char *what;
 	} bad[] = {
 		{ VIEW("\x00"), "no type" },
-		{ VIEW("\x0c"), "no such type" },
-		{ VIEW("\x03\x80\x00"), "not the shortest form" },
-		{ VIEW("\x03\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02"), "past 64 bits" },
-		{ VIEW("\x03\x00\x00"), "more than a number" },
-		{ VIEW("\x04\x00"), "a PONG that does not say what is lacking" },
-		{ VIEW("\x05\x80\x80\x04"), "lanes past 16" },
+		{ VIEW("\x10"), "no such type" },
+		{ VIEW("\x03\x80\x00\x00"), "not the shortest form" },
+		{ VIEW("\x03\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02\x00"), "past 64 bits" },
+		{ VIEW("\x03\x00\x00\x00"), "more than a number and a time" },
+		{ VIEW("\x04\x00\x00"), "a PONG without a time" },
 		{ VIEW("\x09\x02" COMMIT), "a user that was not named" },
 		{ VIEW("\x09\x00\x00" COMMIT), "a user without a name" },
 		{ VIEW("\x07\x01" COMMIT "\x02"), "neither wanted nor not" },
@@ -186,11 +197,9 @@ static void bad_frames_are_refused(void **state)
 		       "a\x01" COMMIT COMMIT),
 		  "no step" },
 		{ VIEW(STEPS "\x0d\x00"), "an op that is never sent" },
-		{ VIEW(STEPS "\x10\x00"), "no such op" },
+		{ VIEW(STEPS "\x7f\x00"), "no such op" },
 		{ VIEW(STEPS "\x0f\x01" COMMIT), "a mark that the kind has not" },
 		{ VIEW(STEPS "\x0f\x02\x00"), "no other time" },
-		{ VIEW(STEPS "\x0f\x04\x00\x00\x00\x00"), "no other maker" },
-		{ VIEW(STEPS "\x0f\x04\x10\x00\x00\x00"), "a lane past 15" },
 		{ VIEW(STEPS "\x0f\x08\x00"), "no note" },
 		{ VIEW(STEPS "\x06\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x00"), "no other mailbox" },
 		{ VIEW(STEPS "\x06\x00\x01\x00"), "UID 0" },
@@ -202,9 +211,8 @@ static void bad_frames_are_refused(void **state)
 		{ VIEW(STEPS "\x05\x00\x00\x60"), "no such way to set flags" },
 		{ VIEW(STEPS "\x05\x20\x00\x00\x00"), "no keywords" },
 		{ VIEW(STEPS "\x07\x10\x01n0123456789abcdef\x08"), "no such special use" },
-		{ VIEW(STEPS "\x0e\x00\x10"), "a writer past 15" },
 		{ VIEW("\x0a\x00"), "nothing wanted" },
-		{ VIEW("\x0b\x01" COMMIT "\x04"), "no such kind of object" },
+		{ VIEW("\x0b\x01" COMMIT "\x08\x00"), "no such kind of object" },
 		{ VIEW("\x0b\x01" COMMIT "\x03\x05\x06\x00\x00"), "a piece past the end" },
 		{ VIEW("\x0b\x01" COMMIT "\x03\x05\x02\x04\x00"
 		       "aaaa"),
@@ -216,37 +224,6 @@ static void bad_frames_are_refused(void **state)
 		{ VIEW("\x0b\x01" COMMIT "\x03\x05\x00\x05\x02"
 		       "\x03\x00"),
 		  "inflates to less" },
-	};
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		if (answer_to(1, bad[i].body) != FAIL_REFUSED)
-			fail_msg("taken: %s", bad[i].what);
-}
-
-static void good_frames_of_version_2_are_taken(void **state)
-{
-	static const struct view good[] = {
-		VIEW("\x05\x00"),                                                        /* REACH: none */
-		VIEW("\x05\x02\x10\xee\xff\x0f"),                                        /* 16, WIRE_LANE_MAX */
-		VIEW(STEPS "\x06\x04\x00\xff\xff\x0f\x01n\x00"),                         /* expunge none, that lane */
-		VIEW(STEPS "\x0e\x00\xff\xff\x0f"),                                      /* settle: the writer */
-		VIEW(STEPS "\x02\x40\x10sssssssssssssss!\x00"),                          /* append of none, asks 16 */
-		VIEW("\x01\x02\x01\x01" COMMIT "\x05\x03\x00\x01\x0d\x10\x02 and more"), /* HELLO: reaches 0, 2, 16 */
-	};
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
-		if (answer_to(2, good[i]) != FAIL_NONE)
-			fail_msg("frame %zu was refused", i);
-}
-
-static void bad_frames_of_version_2_are_refused(void **state)
-{
-	static const struct {
-		struct view body;
-		const char *what;
-	} bad[] = {
 		{ VIEW("\x05\x02\x10"), "fewer lanes than counted" },
 		{ VIEW("\x05\x01\x80\x80\x10"), "a lane past WIRE_LANE_MAX" },
 		{ VIEW("\x05\x02\xff\xff\x0f\x00"), "one more than WIRE_LANE_MAX" },
@@ -255,13 +232,12 @@ static void bad_frames_of_version_2_are_refused(void **state)
 		{ VIEW(STEPS "\x06\x04\x00\x80\x80\x10\x00\x00"), "a maker's lane past WIRE_LANE_MAX" },
 		{ VIEW(STEPS "\x0e\x00\x80\x80\x10"), "a writer past WIRE_LANE_MAX" },
 		{ VIEW(STEPS "\x05\x80\x00\x00\x08"), "flags ask nobody for UIDs" },
-		{ VIEW("\x01\x02\x01\x01" COMMIT "\x05"), "a HELLO like that of version 1" },
-		{ VIEW("\x01\x02\x01\x01" COMMIT "\x04\x02\x00\x01\x10\x02"), "other lanes to version 1" },
+		{ VIEW("\x01\x09\x09\x06" COMMIT "\x05"), "a HELLO of our version that ends early" },
 	};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		if (answer_to(2, bad[i].body) != FAIL_REFUSED)
+		if (answer_to(bad[i].body) != FAIL_REFUSED)
 			fail_msg("taken: %s", bad[i].what);
 }
 
@@ -305,10 +281,12 @@ static void what_inflates_to_too_much_is_refused(void **state)
 			put_length(&body, WIRE_PIECE_MAX);
 			put_length(&body, 0);
 			put_length(&body, WIRE_PIECE_MAX);
+		}
+		for (unsigned i = 0; i < n; i++) {
 			put_length(&body, len);
 			buf_put(&body, view_of(packed, len));
 		}
-		assert_int_equal(answer_to(1, buf_view(&body)), n == 8 ? FAIL_NONE : FAIL_REFUSED);
+		assert_int_equal(answer_to(buf_view(&body)), n == 8 ? FAIL_NONE : FAIL_REFUSED);
 		buf_finish(&body);
 	}
 	mem_free(plain);
@@ -316,19 +294,13 @@ static void what_inflates_to_too_much_is_refused(void **state)
 	libdeflate_free_compressor(deflate);
 }
 
-#define IN_EACH_VERSION(claim)                                                                                         \
-	cmocka_unit_test_prestate(claim, &versions[0]), cmocka_unit_test_prestate(claim, &versions[1])
-
 int main(void)
 {
-	static unsigned versions[] = { 1, 2 };
 	const struct CMUnitTest tests[] = {
-		IN_EACH_VERSION(whatever_is_cut_short_is_refused),
-		IN_EACH_VERSION(mutations_do_no_harm),
+		cmocka_unit_test(whatever_is_cut_short_is_refused),
+		cmocka_unit_test(mutations_do_no_harm),
 		cmocka_unit_test(good_frames_are_taken),
 		cmocka_unit_test(bad_frames_are_refused),
-		cmocka_unit_test(good_frames_of_version_2_are_taken),
-		cmocka_unit_test(bad_frames_of_version_2_are_refused),
 		cmocka_unit_test(lengths_are_refused_before_the_octets_come),
 		cmocka_unit_test(what_inflates_to_too_much_is_refused),
 	};
