@@ -4,15 +4,13 @@ import base64
 import contextlib
 import random
 import re
-import socket
-import ssl
 import struct
-import subprocess
 import unittest
 
-from case import ADA, BOB, CLIENT_S, message
+from case import ADA, BOB, message
 from nodes import Cluster, Member, until
 from support.member_record import record
+from support.node_key import dial_as
 from support.rollback import roll_back, take_image
 from support.snapshots import upgraded
 from support.thin_case import NO_BODIES
@@ -24,17 +22,9 @@ def line(node, of, key):
     return found and found[1]
 
 
-@contextlib.contextmanager
 def connection(node, server):
     """A connection for vouchers, with the key of `node`."""
-    key, certificate = node.data / "node.key", node.folder / "node.crt"
-    subprocess.run(["openssl", "req", "-x509", "-key", key, "-subj", "/CN=node", "-out", certificate], check=True)
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    context.load_cert_chain(certificate, key)
-    context.set_alpn_protocols(["posthorn-return/1"])
-    with context.wrap_socket(socket.create_connection(("127.0.0.1", server.peers_port), CLIENT_S)) as tls:
-        yield tls
+    return dial_as(node, server, "posthorn-return/1")
 
 
 def present(node, server, *vouchers):
