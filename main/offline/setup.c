@@ -14,7 +14,6 @@
 #include "main/offline/init.h"
 #include "main/offline/laptop.h"
 #include "main/offline/subprocess.h"
-#include "main/offline/thin_conf.h"
 #include "replicate/cluster/token.h"
 
 #include "lib/base/banned.h"
@@ -30,7 +29,6 @@ struct machine {
 	struct conf *conf;
 	const char *domain; /* of the first user, in ASCII form; NULL: this node joins a cluster */
 	bool is_laptop;     /* the node is limited to some users */
-	bool wrote_conf;    /* the configuration file is this run's */
 	bool runs;          /* the node is running */
 	bool failed;        /* a step has failed */
 };
@@ -171,7 +169,6 @@ static enum fail write_conf(struct machine *m, struct failure *why)
 		f = hostname_choose(m->domain, &m->arena, &c.name, why);
 	if (f == FAIL_NONE)
 		f = init_write_conf(o->conf_path, &c, why);
-	m->wrote_conf = f == FAIL_NONE;
 	if (f == FAIL_NONE)
 		tell(MADE, "%s, for %s", o->conf_path, c.name);
 	return f;
@@ -536,29 +533,6 @@ static bool is_laptop_token(const char *text)
 	return text && token_read(view_str(text), &token, NULL) == FAIL_NONE && token_is_limited(&token);
 }
 
-/* A token of an older release does not say that it is limited, so this run may have written a server's file. */
-static void rewrite_conf(struct machine *m)
-{
-	const struct init_conf c = { .name = arena_str(&m->arena, view_str(m->conf->name)),
-				     .listeners = laptop_listeners(&m->arena) };
-	const char *path = m->order->conf_path;
-	struct thin_conf thin = { .fd = -1 };
-	struct conf *conf = NULL;
-	struct failure why;
-
-	(void)unlink(path);
-	if (init_write_conf(path, &c, &why) != FAIL_NONE || conf_load(path, &conf, &why) != FAIL_NONE) {
-		tell_failure(m, why.text);
-		return;
-	}
-	conf_unref(&m->conf);
-	m->conf = conf;
-	if (m->order->thin && thin_conf_add(conf, &thin, &why) != FAIL_NONE)
-		tell_failure(m, why.text);
-	thin_conf_finish(&thin, true);
-	tell(MADE, "%s again, for a laptop: the token is limited to some users", path);
-}
-
 static void check_loopback(const struct machine *m)
 {
 	for (unsigned i = 0; i < m->conf->n_listeners; i++) {
@@ -580,8 +554,6 @@ static bool finish_laptop(struct machine *m)
 	const bool is_limited = json_array_size(users) > 0;
 
 	if (is_limited) {
-		if (m->wrote_conf && !m->is_laptop)
-			rewrite_conf(m);
 		check_loopback(m);
 		start(m);
 		if (!m->order->thin && !m->conf->hold.is_thin)
