@@ -44,6 +44,7 @@ class Backup(unittest.TestCase):
         for run, expected in ((first, ["one", "two"]), (second, ["one", "three", "two"])):
             there = self.place.restore(run)
             git(there, "fsck", "--full", "--strict")
+            self.assertIn(" posthorn-format=6 ", (there / "packed-refs").read_text().splitlines()[0])
             self.assertEqual(subjects(there, ADA), expected)
             self.assert_one_is_read(there)
             self.assertIn(b"users/ada@example.org", git(there, "ls-tree", "-r", "--name-only", "refs/cluster"))

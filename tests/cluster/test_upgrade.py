@@ -17,7 +17,7 @@ from nodes import Cluster, Member, until  # noqa: E402
 from support.corruption import git  # noqa: E402
 from support.old_mail import expunge  # noqa: E402
 from support.old_releases import older_program  # noqa: E402
-from support.snapshots import OldSite, first_state  # noqa: E402
+from support.snapshots import OldSite, roots  # noqa: E402
 from test_apart import Client  # noqa: E402
 from test_believers import Believer  # noqa: E402
 
@@ -189,7 +189,6 @@ class AccountsOfFormat1(UpgradeCase):
         for node in self.cluster.members:
             self.assertCountEqual(node.names(BOB).values(), bobs)
             self.assertCountEqual(node.names(DORA).values(), doras)
-            self.assertEqual(first_state(node, DORA), self.cluster.expected["first_state"])
             self.assertNotRegex(node.log(), "mail-retained|protocol violation")
             self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
 
@@ -200,6 +199,7 @@ class AccountsOfFormat1(UpgradeCase):
             for user in BOB, DORA:
                 node.deliver(message(subjects[-1]), user=user)
             self.check_merged(self.bobs + subjects, subjects)
+        self.assertIn(self.cluster.expected["first_state"], roots(nodes[0], DORA))
 
     def test_the_new_program_makes_the_first_change(self):
         self.change_in_turn(self.new, self.old)
@@ -213,5 +213,6 @@ class AccountsOfFormat1(UpgradeCase):
             for user in BOB, DORA:
                 node.deliver(message(f"at {node.name}"), user=user)
             expunge(node, node.uid_of(subject, BOB), user=BOB)
+            self.assertEqual(roots(node, DORA), [self.cluster.expected["first_state"]])
         self.cluster.heal_now(self.new, self.old)
         self.check_merged([*self.bobs[2:], "at north", "at south"], ["at north", "at south"])

@@ -16,7 +16,7 @@ from case import ADA, BOB, CLIENT_S, message  # noqa: E402
 from support import dav_cluster  # noqa: E402
 from support.backups import Place, begin_from  # noqa: E402
 from support.s3_servers import Garage  # noqa: E402
-from support.snapshots import ArchivedCluster, OldSite, collections, first_state, old_sites, told  # noqa: E402
+from support.snapshots import ArchivedCluster, OldSite, collections, old_sites, roots, told  # noqa: E402
 from test_scram import Exchange, authenticate  # noqa: E402
 
 FIRST_RELEASE = "e6ea67489ec9da75a5b73a555bff9f63b4938943"
@@ -180,7 +180,7 @@ class Released(unittest.TestCase):
                 north = site.members[0]
                 site.start(north)
                 north.deliver(message("first"), user="dora@example.org")
-                self.assertEqual(first_state(north, "dora@example.org"), site.expected["first_state"])
+                self.assertEqual(roots(north, "dora@example.org"), [site.expected["first_state"]])
 
     def test_the_first_start_or_change_keeps_older_programs_out(self):
         for act in lambda node: node.start(), lambda node: node.cli("domain", "add", "example.net"):

@@ -162,10 +162,10 @@ def upgraded(test, name, **more):
     return site
 
 
-def first_state(node, user):
-    """Returns the id of the commit that the user's account began with."""
+def roots(node, user):
+    """Returns the account's commits that have no parents: its first state, and those that were fetched without history."""
     node.cli("checkpoint")
-    return git(node, "rev-list", "--max-parents=0", f"refs/mail/{user}").strip()
+    return git(node, "rev-list", "--max-parents=0", f"refs/mail/{user}").split()
 
 
 def directory(node):
