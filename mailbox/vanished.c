@@ -70,42 +70,6 @@ enum fail vanished_uid_assigned_after(struct mailbox *m, struct source *s, uint6
 	return f;
 }
 
-/* Lowers *bound to just before the earliest arrival of an entry with a UID above `uid`. */
-static enum fail lower_to_arrivals(struct mailbox *m, struct source *s, uint32_t uid, uint64_t *bound,
-				   struct failure *why)
-{
-	struct mailbox_cursor cursor;
-	struct message msg;
-	enum fail f;
-
-	mailbox_seek_uid(m, uid + 1, &cursor);
-	while ((f = mailbox_next(&cursor, s, &msg, nullptr, why)) == FAIL_NONE)
-		if (modseq_of_arrival(&msg) <= *bound)
-			*bound = modseq_of_arrival(&msg) - 1;
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-}
-
-/* Finds a UID below all that merges have taken from messages since `modseq`.  Such a message is pending, or has one of
- * the newest UIDs, perhaps as a tombstone.  Its old UID was above each message that is unchanged since its arrival. */
-static enum fail uid_below_renumbered(struct mailbox *m, struct source *s, uint64_t modseq, uint32_t *out,
-				      struct failure *why)
-{
-	struct mailbox *deleted;
-	uint64_t bound = modseq;
-	uint32_t older;
-	enum fail f;
-
-	*out = 0;
-	if (mailbox_has_pending(m))
-		return FAIL_NONE;
-	f = vanished_uid_assigned_by(m, s, modseq, &older, why);
-	if (f == FAIL_NONE)
-		f = lower_to_arrivals(m, s, older, &bound, why);
-	if (f == FAIL_NONE && (f = mailbox_deleted(m, s, &deleted, why)) == FAIL_NONE)
-		f = lower_to_arrivals(deleted, s, older, &bound, why);
-	return f == FAIL_NONE ? vanished_uid_assigned_by(m, s, bound, out, why) : f;
-}
-
 enum fail vanished_range_with_tombstones(struct mailbox *m, struct source *s, uint64_t modseq, struct uid_range *out,
 					 struct failure *why)
 {
@@ -116,8 +80,10 @@ enum fail vanished_range_with_tombstones(struct mailbox *m, struct source *s, ui
 	*out = (struct uid_range){ 1, complete_since ? UID_LAST : 0 };
 	if (modseq < untraced && modseq_of(m->created) < untraced)
 		f = vanished_uid_assigned_after(m, s, untraced, &out->first, why);
+	/* A renumbering leaves no tombstone.  But its merge changes each message above the old UID, which only one side
+	 * had. */
 	if (f == FAIL_NONE && modseq < complete_since && untraced < complete_since)
-		f = uid_below_renumbered(m, s, modseq, &out->last, why);
+		f = vanished_uid_assigned_by(m, s, modseq, &out->last, why);
 	return f;
 }
 
