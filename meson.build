@@ -148,7 +148,7 @@ install_data('contrib/completion/posthorn.bash', rename: 'posthorn',
   install_dir: get_option('datadir') / 'bash-completion' / 'completions')
 install_data('contrib/completion/posthorn.zsh', rename: '_posthorn', install_dir: get_option('datadir') / 'zsh' / zsh_functions)
 install_data('contrib/completion/posthorn.fish', install_dir: get_option('datadir') / 'fish' / 'vendor_completions.d')
-install_data('README.md', 'LICENSE', install_dir: documents)
+install_data('README.md', 'CHANGELOG.md', 'LICENSE', install_dir: documents)
 install_subdir('docs', install_dir: documents, exclude_directories: 'man')
 # Without its generators, the node has no manual to serve, and its pages show no Help link.
 if find_program('mkdocs', required: false).found() and find_program('mandoc', required: false).found()
