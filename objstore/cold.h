@@ -9,7 +9,6 @@
 
 #include "objstore/objstore.h"
 
-#define FORMAT_COLD       5u          /* the first format whose programs know cold packs */
 #define COLD_KEY_LEN      32u         /* bytes */
 #define COLD_RETIRED_S    (7 * 86400) /* ours: an unused file stays this long, for snapshots of the data directory */
 #define COLD_FILE_LEN_MAX (80u << 20) /* bytes; holds the largest object */

@@ -83,7 +83,6 @@ struct membership {
 	struct node_id me;
 	struct evp_pkey_st *signer; /* this node's private key; NULL: it signs no vouchers */
 	int64_t patience_ms;        /* the writer timeout */
-	unsigned speaks;            /* 0: FORMAT_MAX; lower to emulate an older node */
 	struct standing standing;
 	bool copy;           /* the data directory is a copy: take a new lane before any change */
 	bool told_lost;      /* a peer has reported the lane as lost */

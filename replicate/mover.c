@@ -491,11 +491,10 @@ void mover_note_leaving(struct mover *m, bool is_leaving)
 		atomic_store(&m->is_leaving, is_leaving);
 }
 
-/* (M6) Programs of older formats would refuse such an answer. */
-static bool may_name_absent(const struct mover *m, const struct directory *d, const struct account_copy *copy)
+/* A partial copy says which bodies it lacks, so that a move does not wait for those that no server has (M6). */
+static bool may_name_absent(const struct mover *m, const struct account_copy *copy)
 {
-	return copy->condition == COPY_PARTIAL && copy->role >= PLACEMENT_INCOMING &&
-	       directory_format(d) >= VERIFY_FORMAT && !atomic_load(&m->is_leaving);
+	return copy->condition == COPY_PARTIAL && copy->role >= PLACEMENT_INCOMING && !atomic_load(&m->is_leaving);
 }
 
 /* (M2) Only a holder's answer lets another node erase its copy.  A store with damage is read too, which repairs it. */
@@ -508,7 +507,7 @@ static bool must_verify(const struct account_copy *copy)
 static void verify_copy(struct mover *m, const struct directory *d, struct view user, struct account_copy *copy,
 			int64_t *budget)
 {
-	struct oid_list *absent = may_name_absent(m, d, copy) ? &copy->absent : NULL;
+	struct oid_list *absent = may_name_absent(m, copy) ? &copy->absent : NULL;
 	enum copy_verdict verdict;
 	struct oid occasion;
 

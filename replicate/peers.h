@@ -33,8 +33,7 @@ struct summarizer;
 /* What the directory has of a member. */
 struct peer_member {
 	uint32_t lane;
-	bool limited;    /* holds some users alone */
-	unsigned format; /* of homes, that the whole cluster has: directory_format */
+	bool limited; /* holds some users alone */
 	char name[NODE_NAME_MAX + 1];
 	bool thin; /* in link_up: as its HELLO says, which holds for as long as the link lasts */
 	bool takes_references; /* in link_up: steps to it may refer to their messages (step_bodies.h) */

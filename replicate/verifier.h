@@ -18,8 +18,7 @@
 
 /* A request is an occasion of OID_LEN bytes, then a sequence of names (account_copy.h).  Its answer has a byte for each
  * name: an enum copy_verdict. */
-#define VERIFY_QUERY  VIEW("verify")
-#define VERIFY_FORMAT 6u /* the first format whose programs all know that query */
+#define VERIFY_QUERY VIEW("verify")
 
 #define VERIFY_QUERY_BUDGET (8 << 20) /* bytes that are read while a query waits; ours */
 

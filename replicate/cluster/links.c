@@ -46,9 +46,10 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 	bool known = directory_node(d, id, &n) && !n.left;
 
 	if (known) {
-		*out = (struct peer_member){ n.lane, n.n_grants > 0, directory_format(d), "" };
-		out->was_outdated = was_outdated(links_of(h), id);
-		out->n_leavers = leaver_count(d, &n);
+		*out = (struct peer_member){ .lane = n.lane,
+					     .limited = n.n_grants > 0,
+					     .was_outdated = was_outdated(links_of(h), id),
+					     .n_leavers = leaver_count(d, &n) };
 		snprintf(out->name, sizeof(out->name), "%.*s", VIEW_FMT(view_sub(n.name, 0, NODE_NAME_MAX)));
 	}
 	directory_unref(&d);

@@ -134,7 +134,7 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 	bool known = directory_node(node_of_host(h)->directory, id, &d) && !d.left;
 
 	if (known)
-		*out = (struct peer_member){ d.lane, d.n_grants > 0, directory_format(node_of_host(h)->directory) };
+		*out = (struct peer_member){ d.lane, d.n_grants > 0 };
 	return known;
 }
 
