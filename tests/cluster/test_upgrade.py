@@ -146,6 +146,36 @@ class Upgrade(UpgradeCase):
             south.start()
             self.link(south)
 
+    def test_each_program_makes_the_other_ones_commits(self):
+        """A node replays its peer's steps, and warns if they lead to another commit."""
+        nodes = self.enter("north", "south")
+        self.update(nodes[1])
+        for node in nodes:
+            box = f"At {node.name}"
+            for subject in "one", "two", "three":
+                node.deliver(message(f"{subject} {box}"))
+                until("it has a UID", lambda node=node, name=f"{subject} {box}": name in node.names().values())
+            one, two, three = (str(node.uid_of(f"{subject} {box}")) for subject in ("one", "two", "three"))
+            with node.imap() as client:
+                client.select()
+                for words in (("CREATE", f'"{box}/Below"'), ("SUBSCRIBE", f'"{box}"'), ("SETACL", f'"{box}"', BOB, "lr"),
+                              ("CREATE", f'"{box}/Shared"'), ("UID", "STORE", one, "+FLAGS", "(\\Deleted work)"),
+                              ("UID", "COPY", f"{one},{two}", f'"{box}"'), ("UID", "MOVE", three, f'"{box}/Shared"'),
+                              ("EXPUNGE",), ("RENAME", f'"{box}/Below"', f'"{box}/Beside"'), ("DELETE", f'"{box}/Shared"')):
+                    self.assertEqual(client.xatom(*words)[0], "OK", words)
+                    self.cluster.check_refs()
+                client.append(f'"{box}"', None, '"01-Jan-2020 00:00:00 +0000"', message("appended"))
+            self.cluster.check_refs()
+        self.cluster.cut(*nodes)
+        for node in nodes:
+            node.deliver(message(f"apart at {node.name}"))
+            expunge(node, node.uid_of(f"two At {node.name}"))
+        self.cluster.heal_now(*nodes)
+        until("both show both", lambda: all(len(node.names()) == 2 for node in nodes))
+        self.cluster.check_refs()
+        for node in nodes:
+            self.assertNotIn("warn steps-not-applied", node.log())
+
     def check_directory(self, updated, servers):
         """Checks that a newly created user can log in and receive mail at all nodes."""
         user = self.cluster.add_user(f"{updated.name}@example.org", password=f"of {updated.name}", at=0)
