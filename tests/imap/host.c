@@ -5,6 +5,7 @@
 
 #include "lib/auth/sasl.h"
 #include "merge/merge.h"
+#include "../merge/old_states.h"
 
 #include "lib/base/banned.h"
 
@@ -164,8 +165,6 @@ enum fail node_try(struct node *n, bool away, struct op *op, struct op_result *r
 	op->node = VIEW("test");
 	op->lane = home == &n->away ? HOST_LANE_AWAY : n->lane;
 	op->reachable = lane_set_of_bits(n->reachable);
-	if (op->kind == OP_MOVE || op->kind == OP_EXPUNGE || op->kind == OP_DELETE)
-		op->on = true;
 	f = home_apply(*home, &source, op, &next, c, result, why);
 	if (f == FAIL_NONE && n->trouble) {
 		arena_finish(&result->arena);
@@ -191,6 +190,18 @@ void node_apply(struct node *n, struct op *op)
 
 	must(node_try(n, false, op, &result, &why), &why, "op");
 	arena_finish(&result.arena);
+}
+
+void node_make_old(struct node *n, unsigned format)
+{
+	struct change *c = change_create();
+	struct source source;
+	struct failure why;
+
+	source_blocking(&source, n->store);
+	old_state_make(&n->home, &source, format, c);
+	must(make_durable(n, false, c, n->home, &why), &why, "commit");
+	change_destroy(&c);
 }
 
 void node_part(struct node *n)

@@ -59,6 +59,8 @@ void node_meet(struct node *n);
 void node_damage(struct node *n, struct view mailbox);
 /* Applies the op, takes it over; asserts that this works. */
 void node_apply(struct node *n, struct op *op);
+/* Makes the account one that was written in that format (old_states.h). */
+void node_make_old(struct node *n, unsigned format);
 /* Applies the op there (`away`: at the second node), takes it over.  On FAIL_NONE the result is the caller's to finish. */
 FAIL_CHECK enum fail node_try(struct node *n, bool away, struct op *op, struct op_result *result, struct failure *why);
 /* What a session's host needs: a disk that may be slow, what is read ahead of it, memory for messages. */

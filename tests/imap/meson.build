@@ -1,5 +1,5 @@
 imap_host_include = '-I' + meson.current_source_dir()
-imap_host = static_library('imap_host', 'host.c', implicit_include_directories: false,
+imap_host = static_library('imap_host', 'host.c', '../merge/old_states.c', implicit_include_directories: false,
   c_args: [shown['all'], imap_host_include], link_with: merge)
 
 run_imap_transcripts = executable('run-imap-transcripts', 'run-transcripts.c', implicit_include_directories: false,

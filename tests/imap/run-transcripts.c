@@ -14,6 +14,7 @@
  *     given message-max | room N
  *     given quota OCTETS [MESSAGES]          the user may keep so much mail; 0: any number
  *     given shared                           UIDs are given by lanes from here on; the node's lane is 0
+ *     given format N                         what was given so far is of that format; 1 has no deleted mail
  *     given guest                            client 2 is bob, with whom the user shares some mailboxes
  *     given recent                           no session has been shown what is given; else all of it has been
  *     C: a line, CRLF is put behind it       C+ the same with \r \n \0 \t \\ \xHH, nothing is put behind it
@@ -529,6 +530,8 @@ static void given(struct play *p, struct view text)
 		p->greeted = true;
 	} else if (view_equal(what, VIEW("shared"))) {
 		node_apply(p->node, op_create(OP_SHARE));
+	} else if (view_equal(what, VIEW("format"))) {
+		node_make_old(p->node, (unsigned)number(p, rest));
 	} else if (view_equal(what, VIEW("recent"))) {
 		p->recent = true;
 	} else if (view_equal(what, VIEW("guest"))) {

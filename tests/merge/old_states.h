@@ -5,8 +5,8 @@
 
 #include "mailbox/mailbox.h"
 
-/* Replaces *h with a state of the same name that has only the marks up to `format`, and no runs.  Its objects go into
- * `c`; its commit has no parent. */
-void old_state_make(struct home **h, unsigned format, struct change *c);
+/* Replaces *h with a state of the same name that has only the marks up to `format`, and no runs.  In format 1,
+ * its mailboxes have no deleted mail either.  Its objects go into `c`; its commit has no parent. */
+void old_state_make(struct home **h, struct source *s, unsigned format, struct change *c);
 
 #endif

@@ -256,7 +256,7 @@ static void what_was_built_on_a_failed_change_fails_with_it(void **state)
 	assert_int_equal(after->class, FAIL_NONE);
 	after = deliver(t);
 	settle(t);
-	assert_int_equal(after->uid, 2);
+	assert_int_equal(after->uid, 3); /* the disk may have the refused message with UID 2 */
 	assert_int_equal(messages(t), 2);
 }
 

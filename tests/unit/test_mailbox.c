@@ -446,7 +446,7 @@ static void a_message_knows_when_it_came_into_its_mailbox(void **state)
 	assert_true(deliver_once(t, 2, 0));
 	assert_int_equal(named(t, OP_RENAME, VIEW("INBOX"), VIEW("Before")), FAIL_NONE);
 	was = *home_commit(t->home);
-	old_state_make(&t->home, 2, c);
+	old_state_make(&t->home, &t->source, 2, c);
 	change_move_ref(c, t->ref, &was, home_commit(t->home));
 	assert_int_equal(objstore_commit(t->store->store, c, NULL), FAIL_NONE);
 	change_destroy(&c);

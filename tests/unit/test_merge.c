@@ -168,7 +168,7 @@ static void diverge_in(struct merge_test *t, unsigned format)
 		struct change *c = change_create();
 
 		deliver(t, node, "INBOX", node ? "two" : "one");
-		old_state_make(&t->nodes[node], format, c);
+		old_state_make(&t->nodes[node], &t->memory.source, format, c);
 		keep_change(t, c);
 		assert_false(home_is_marked(t->nodes[node]));
 	}

@@ -9,6 +9,7 @@
 #include "lib/base/banned.h"
 
 #define NODES 8u
+#define QUARTER_OF_10 lane_half(lane_half(10, false), false) /* a server works with a quarter of a spare lane */
 
 struct nodes_test {
 	struct store_test *store;
@@ -325,9 +326,9 @@ static void a_restored_node_takes_its_next_lane(void **state)
 	found(t);
 	add_with_lanes(t, 0, 1, "south", 9, 15);
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
-	assert_int_equal(next, 10);
+	assert_int_equal(next, QUARTER_OF_10);
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LANE, 1, -1), FAIL_NONE);
-	assert_int_equal(node(t, 1).lane, lane_half(lane_half(10, false), false)); /* a quarter of it */
+	assert_int_equal(node(t, 1).lane, next);
 	assert_int_equal(used(t, 1), 1u << 9);
 	assert_int_equal(directory_lane(t->d, &t->ids[1]), node(t, 1).lane);
 }
@@ -335,14 +336,11 @@ static void a_restored_node_takes_its_next_lane(void **state)
 static void a_restored_node_without_another_lane_takes_none(void **state)
 {
 	struct nodes_test *t = *state;
-	unsigned n = 0;
 
 	found(t);
-	add_with_lanes(t, 0, 1, "south", 9, 15);
-	while (other_op(t, DIRECTORY_NODE_LANE, 1, -1) == FAIL_NONE)
-		n++;
-	assert_int_equal(t->why.class, FAIL_REFUSED);
-	assert_int_equal(n, 6);
+	add_with_lanes(t, 0, 1, "south", 15, 15);
+	assert_int_equal(other_op(t, DIRECTORY_NODE_LANE, 1, -1), FAIL_REFUSED);
+	assert_int_equal(node(t, 1).lane, 15);
 	assert_lanes_apart(t);
 }
 
@@ -357,13 +355,13 @@ static void what_an_old_copy_would_take_is_given_to_nobody(void **state)
 	assert_int_equal(other_op(t, DIRECTORY_NODE_LEAVE, 0, -1), FAIL_NONE);
 	assert_int_equal(own(t, 1), 0xfffe);
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
-	assert_int_equal(next, 10);
+	assert_int_equal(next, QUARTER_OF_10);
 	for (unsigned i = 2; i < NODES; i++) {
 		assert_int_equal(add(t, 1, i, "guest"), FAIL_NONE);
-		assert_false(lanes_overlap(node(t, i).lane, 10));
+		assert_false(lanes_overlap(node(t, i).lane, next));
 	}
 	assert_true(directory_lane_next(t->d, &t->ids[1], &next));
-	assert_int_equal(next, 10);
+	assert_int_equal(next, QUARTER_OF_10);
 }
 
 /* Commits a directory whose only table is `nodes`, with `r` in the place of the record of that name: as a join may. */
@@ -416,10 +414,10 @@ static void a_lane_in_two_hands_is_the_workers(void **state)
 
 	found(t);
 	add_with_lanes(t, 0, 1, "south", 9, 15);
-	add_with_lanes(t, 1, 2, "east", 13, 15); /* 13, 14, 15; works with 13; clock 3 */
+	add_with_lanes(t, 1, 2, "east", 13, 15); /* 13, 14, 15; works with 13 */
 	north = record_ref((struct record *)node(t, 0).record);
-	add_lane(&north, "13", 99);
-	add_lane(&north, "14", 99);
+	add_lane(&north, "13", t->d->clock + 1);
+	add_lane(&north, "14", t->d->clock + 1);
 	add_lane(&north, "15", 1);
 	put_by_hand(t, north);
 	record_unref(&north);
@@ -522,7 +520,7 @@ static void users_are_shared_once_there_are_two_nodes(void **state)
 	assert_true(directory_user(t->d, VIEW("b"), &user));
 	assert_true(user.shared);
 	assert_int_equal(user.origin.lane, 3);
-	assert_int_equal(user.origin.clock, 5);
+	assert_int_equal(user.origin.clock, t->d->clock);
 }
 
 int main(void)

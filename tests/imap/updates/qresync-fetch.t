@@ -1,5 +1,6 @@
 # RFC 7162 3.2.6: VANISHED with CHANGEDSINCE, in UID FETCH
 given INBOX: 1 modseq 5 (), 3 modseq 12 (\Seen), 4 modseq 13 (), 8 modseq 20 (\Flagged)
+given format 1
 C: a0 ENABLE QRESYNC
 S: * ENABLED QRESYNC
 S: a0 OK *
@@ -28,7 +29,7 @@ C: a5 NOOP
 S: * VANISHED 8
 S: a5 OK *
 C: a6 UID FETCH 5:* (FLAGS) (CHANGEDSINCE 20 VANISHED)
-S: * VANISHED (EARLIER) 5:8
+S: * VANISHED (EARLIER) 8
 S: a6 OK *
 # what this client has not been told of yet has not vanished earlier
 C2: b4 UID STORE 4 +FLAGS.SILENT (\Deleted)

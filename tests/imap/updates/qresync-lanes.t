@@ -6,6 +6,7 @@ deliver INBOX
 deliver INBOX
 lane 0
 deliver INBOX
+given format 1
 C: a0 ENABLE QRESYNC
 S* a0 OK *
 C: a1 SELECT INBOX

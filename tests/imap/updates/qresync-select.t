@@ -1,5 +1,6 @@
 # RFC 7162 3.2.5.1: what vanished, then what changed, of the UIDs that the client knows
 given INBOX: 1 modseq 5 (), 3 modseq 12 (\Seen), 4 modseq 13 (), 8 modseq 20 ($MDNSent), 9 modseq 21 ()
+given format 1
 C: a0 ENABLE QRESYNC
 S: * ENABLED QRESYNC
 S: a0 OK *

@@ -341,9 +341,13 @@ static void what_is_old_is_forgotten_once(void **state)
 	assert_box(t, 0, "INBOX", "", "1:T+work=one 2:T+work=two");
 	assert_true(forget(t, 0, BEGAN + 6));
 	assert_false(forget(t, 0, BEGAN + 6));
+	assert_box(t, 0, "INBOX", "", "1:= 2:T+work=two"); /* a tombstone stays for 30 days */
+	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.octets, 3);
+	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.since, since);
+	t->ops += 31 * 86400;
+	assert_true(forget(t, 0, BEGAN + 6));
 	assert_box(t, 0, "INBOX", "", "2:T+work=two");
 	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.oldest, BEGAN + 7);
-	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.octets, 3);
 	assert_true(mailbox_info(box(t, 0, "INBOX"))->deleted_mail.since > since);
 	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->highestmodseq, highest);
 	assert_true(forget(t, 0, INT64_MAX));
