@@ -300,8 +300,8 @@ static enum fail send_refs(struct run *r, struct sent *out, struct failure *why)
 	enum fail f;
 
 	buf_init(&text, REFS_LEN_MAX);
-	buf_printf(&text, "# pack-refs with: peeled fully-peeled sorted" REFS_FORMAT_WORD "%u%s \n",
-		   FORMAT_MAX, r->result.is_partial ? REFS_PARTIAL_WORD : "");
+	buf_printf(&text, "# pack-refs with: peeled fully-peeled sorted" REFS_FORMAT_WORD "%u%s \n", FORMAT_MAX,
+		   r->result.is_partial ? REFS_PARTIAL_WORD : "");
 	for (size_t i = 0; i < r->share->n_tips; i++)
 		if (!r->share->tips[i].is_skipped)
 			buf_printf(&text, "%s %s\n", oid_hex(&r->share->tips[i].id).s, r->share->tips[i].ref);

@@ -116,7 +116,8 @@ void migrate_run(struct migration *m)
 	if (self.n_grants > 0 && migrate_credentials(m, &self, &why) != FAIL_NONE) {
 		m->credentials = why;
 		log_say(LOG_ERROR, "credentials-not-erased", "error", why.text, "meaning",
-			"this node's files may still have other users' password hashes; the next start tries again", NULL);
+			"this node's files may still have other users' password hashes; the next start tries again",
+			NULL);
 	}
 	if (!self.left && !are_accounts_migrated(m->data))
 		migrate_accounts(m);

@@ -154,7 +154,7 @@ enum fail keeper_prepare_forms(struct keeper *k, struct flight *p)
 	if (!p->cutting) {
 		drop_unsuited_forms(k, p->op);
 		if (brings_mail && k->seal.is_on)
-			p->op->note = VIEW_NONE;             /* the commit would quote the subject and the sender */
+			p->op->note = VIEW_NONE;          /* the commit would quote the subject and the sender */
 		if (!must_seal(k, p->op) && !must_cut(p)) /* (F1) */
 			return FAIL_NONE;
 		begin_cutting(k, p);

@@ -62,7 +62,7 @@ struct world {
 	struct box boxes[BOXES_MAX];
 	unsigned n_boxes;
 	struct instances made, removed; /* by ops */
-	unsigned format; /* of the first states */
+	unsigned format;                /* of the first states */
 	unsigned n_fillers;
 	bool keeps;                      /* deleted mail is recoverable, except drafts */
 	struct instances buried, drafts; /* expunged: with content, and by name only */

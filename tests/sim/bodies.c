@@ -30,7 +30,7 @@
 struct body {
 	UT_hash_handle hh;
 	struct oid blob;
-	struct node_set named;   /* the nodes that may have had it */
+	struct node_set named; /* the nodes that may have had it */
 	bool was_on_lost_disk;
 	bool released;           /* an op on a server has removed its last entry there */
 	struct node_set known;   /* the thin nodes that all such servers knew of */
@@ -662,8 +662,7 @@ static bool has_caught_up(struct sim *sim, unsigned user, const struct home *h)
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		const struct home *theirs = sim_home(sim, i, user);
 
-		if (theirs && sim_is_server(&sim->nodes[i]) &&
-		    !lanes_cover(home_seen(h), home_seen(theirs)))
+		if (theirs && sim_is_server(&sim->nodes[i]) && !lanes_cover(home_seen(h), home_seen(theirs)))
 			return false;
 	}
 	return true;
@@ -682,8 +681,8 @@ void bodies_give_up_lost(struct sim *sim)
 			struct sim_node *n = &sim->nodes[i];
 			struct home *h = sim_home(sim, i, user);
 
-			if (h && sim_is_server(n) &&
-			    peers_is_partial(n->store, view_str(sim_users[user])) && has_caught_up(sim, user, h))
+			if (h && sim_is_server(n) && peers_is_partial(n->store, view_str(sim_users[user])) &&
+			    has_caught_up(sim, user, h))
 				give_up_on(n, user, h);
 		}
 }

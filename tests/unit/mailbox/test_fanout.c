@@ -322,7 +322,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_set_follows_its_model_and_leaves_its_copies_alone),
 		cmocka_unit_test_setup_teardown(the_layout_does_not_depend_on_history, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_long_list_without_shards_is_read_and_divided_by_the_next_change, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_long_list_without_shards_is_read_and_divided_by_the_next_change,
+						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_change_among_many_mailboxes_writes_no_more_than_among_100, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_load_asks_for_many_missing_shards_at_once, setup, teardown),
