@@ -188,10 +188,13 @@ static bool came_in_run(const struct home *side, struct stamp origin)
 	return range && range->first > 0;
 }
 
-/* True if a deletion of the message would still have its entry, even by a clock that is somewhat ahead. */
+/* True if a deletion of the message would still have its entry, even by a clock that is somewhat ahead.  Mail
+ * without an arrival time counts by its internal date, which for delivered mail is the same. */
 static bool is_recent(const struct safeguard *by, const struct home *side, const struct message *m)
 {
-	return by->keep_s > 0 && home_time_saved(side, m) > by->time - by->keep_s + by->keep_s / TOLERANCE_PARTS;
+	const int64_t saved = home_time_saved(side, m);
+
+	return by->keep_s > 0 && (saved ? saved : m->date) > by->time - by->keep_s + by->keep_s / TOLERANCE_PARTS;
 }
 
 static int entry_order(const void *x, const void *y)

@@ -114,12 +114,12 @@ class Images(OldSiteCase):
                 self.meet(site)
                 self.assertCountEqual(north.names().values(), [*old, *since, *after[1:]])
 
-    def test_mail_of_an_image_that_the_old_release_has_used_is_in_its_mailbox_or_among_deleted_mail(self):
-        """Both branches have the same stamps, and no run tells them apart: "since" is the peer's, "after" is north's."""
-        def has(node):
-            deleted = json.loads(node.cli("deleted", ADA, "--json").stdout)
-            return {*node.names().values(), *(each["subject"] for each in deleted)}
 
+class Forked(OldSiteCase):
+    """North was put back to an image, and used under its old release.  Both branches have the same stamps, and no run tells
+    them apart: the message "since" is the peer's, and "after" is north's."""
+
+    def test_the_mail_of_both_branches_is_in_its_mailbox_or_among_deleted_mail(self):
         for name in old_sites("forked") + old_sites("forked-notebook"):
             with self.subTest(name), self.open(name) as site:
                 north, peer = site.members
@@ -129,4 +129,5 @@ class Images(OldSiteCase):
                 site.settle()
                 site.check_refs()
                 self.assertLessEqual({"old", "upgraded"}, set(north.names().values()))
-                self.assertLessEqual({"since", "after"}, has(north))
+                deleted = [each["subject"] for each in json.loads(north.cli("deleted", ADA, "--json").stdout)]
+                self.assertLessEqual({"since", "after"}, {*north.names().values(), *deleted})
