@@ -69,11 +69,11 @@ class Scheduling(PlacementCase):
 
     def test_answers_at_both_nodes_at_once_raise_no_alarm_of_a_rollback(self):
         organizer = self.pair()[0]
-        guests = [self.pair()[number % 2] for number in range(8)]
-        for uid in (f"crowd-{number}" for number in range(4)):
+        guests = [self.pair()[number % 2] for number in range(12)]
+        for uid in (f"crowd-{number}" for number in range(6)):
             organizer.add(meeting(uid, organizer.address, *(guest.address for guest in guests)))
             until("all are invited", lambda uid=uid: all(guest.find(uid) for guest in guests))
-            with ThreadPoolExecutor(len(guests)) as pool:
+            with ThreadPoolExecutor(6) as pool:
                 list(pool.map(lambda guest, uid=uid: guest.answer(uid, "ACCEPTED"), guests))
             until("all have accepted", lambda uid=uid: organizer.text(uid).count("ACCEPTED") >= len(guests))
         self.rest()
