@@ -41,7 +41,7 @@ void verdicts_add(struct verdicts *all, struct message_verdict v)
 void verdicts_finish(struct verdicts *all)
 {
 	for (size_t i = 0; i < all->n; i++)
-		mem_free((void *)(uintptr_t)all->at[i].mailbox.at);
+		mem_free((void *)all->at[i].mailbox.at);
 	mem_free(all->at);
 	*all = (struct verdicts){ 0 };
 }
