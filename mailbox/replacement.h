@@ -1,6 +1,6 @@
 /* mailbox/replacement.h - the seed under which a retried delivery is stored if its first copy is unreadable.
  *
- * The first copy is then expunged.  So from format 6 on, a delivery is also a duplicate if the mailbox has one of the
+ * The first copy is then expunged.  So a delivery is also a duplicate if the mailbox has one of the
  * first REPLACEMENTS_MAX replacements of its message. */
 #ifndef MAILBOX_REPLACEMENT_H
 #define MAILBOX_REPLACEMENT_H
