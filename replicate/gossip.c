@@ -427,7 +427,7 @@ static bool collect_report(const struct facts *f, const struct entry *e, struct 
 	return false;
 }
 
-/* The rank is one more than that of the whole report.  All servers must agree on that, as a limited node hears several. */
+/* The rank is one more than that of the whole report.  All servers must agree, as a limited node hears several. */
 static void put_report(struct buf *out, const struct entry *e, struct view text)
 {
 	struct entry piece = { .rank = e->rank + 1, .until_s = e->until_s, .text_len = FACT_TEXT_MAX };

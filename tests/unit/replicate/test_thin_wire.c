@@ -201,8 +201,7 @@ static struct wire_object piece_of(enum object_type type, struct view bytes)
 static size_t pass_objects(struct wire_object *objects, unsigned n)
 {
 	struct wire_message got = { 0 };
-	size_t len =
-		pass(false, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = n }, &got);
+	size_t len = pass(false, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = n }, &got);
 
 	assert_int_equal(got.n, n);
 	for (unsigned i = 0; i < got.n; i++)

@@ -159,14 +159,15 @@ static void good_frames_are_taken(void **state)
 		VIEW(STEPS "\x06\x00\x01\xf8\xff\xff\xff\x3f"),                      /* expunge UID_LAST */
 		VIEW(STEPS "\x05\x00\x00\x08"),                                      /* flags: add \Seen to none */
 		VIEW(STEPS "\x02\x00sssssssssssssss!\x01\x00\x00\x00\x00\x01\x00x"), /* append of "x" */
-		VIEW("\x05\x00"),                                                        /* REACH: none */
-		VIEW("\x05\x02\x10\xee\xff\x0f"),                                        /* 16, WIRE_LANE_MAX */
-		VIEW(STEPS "\x06\x04\x00\xff\xff\x0f\x01n\x00"),                         /* expunge none, that lane */
-		VIEW(STEPS "\x0e\x00\xff\xff\x0f"),                                      /* settle: the writer */
-		VIEW(STEPS "\x02\x40\x10sssssssssssssss!\x00"),                          /* append of none, asks 16 */
-		VIEW("\x01\x0a\x09\x06" COMMIT "\x05\x03\x00\x01\x0d\x10\x06\x00 and more"), /* HELLO: reaches 0, 2, 16 */
-		VIEW("\x01\x01\x01\x01" COMMIT "\x05"), /* HELLO of version 1 */
-		VIEW("\x01\x0a\x0a\x07" COMMIT "\xff"), /* … and of a later one, with other fields */
+		VIEW("\x05\x00"),                                                    /* REACH: none */
+		VIEW("\x05\x02\x10\xee\xff\x0f"),                                    /* 16, WIRE_LANE_MAX */
+		VIEW(STEPS "\x06\x04\x00\xff\xff\x0f\x01n\x00"),                     /* expunge none, that lane */
+		VIEW(STEPS "\x0e\x00\xff\xff\x0f"),                                  /* settle: the writer */
+		VIEW(STEPS "\x02\x40\x10sssssssssssssss!\x00"),                      /* append of none, asks 16 */
+		VIEW("\x01\x0a\x09\x06" COMMIT
+		     "\x05\x03\x00\x01\x0d\x10\x06\x00 and more"), /* HELLO: reaches 0, 2, 16 */
+		VIEW("\x01\x01\x01\x01" COMMIT "\x05"),            /* HELLO of version 1 */
+		VIEW("\x01\x0a\x0a\x07" COMMIT "\xff"),            /* … and of a later one, with other fields */
 	};
 
 	(void)state;
