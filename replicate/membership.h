@@ -150,7 +150,7 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
  *      give away the same lanes twice.
  * (J5) A new full member is recorded as `joining` until it has linked with another.  Until then it accepts no state
  *      from a limited node, so it has no changes or bodies but its own.  A join may have been abandoned, so nobody
- * waits for such a member for long (replicate/keeper_limited.c). */
+ *      waits for such a member for long (replicate/keeper_limited.c). */
 
 enum admission {
 	ADMISSION_BEGIN,

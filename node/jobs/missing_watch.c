@@ -301,8 +301,8 @@ static void log_failure(struct view user, const struct failure *why)
 }
 
 /* Appends the account's new line to `record`. */
-static enum fail examine(struct missing_watch *w, struct view user, bool may_ask, struct verdict *v,
-			 struct buf *record, struct failure *why)
+static enum fail examine(struct missing_watch *w, struct view user, bool may_ask, struct verdict *v, struct buf *record,
+			 struct failure *why)
 {
 	struct objstore *store = w->node->store;
 	struct watched *a = watched_of(w, user);

@@ -38,9 +38,9 @@ struct late_mail {
 	struct directory *directory;
 	struct source source;
 	struct home *home;
-	struct oid_set missing;  /* (L8) */
-	struct oid_list found;   /* all messages … */
-	struct awaited {         /* … and those whose body or sender may still arrive (L9) */
+	struct oid_set missing; /* (L8) */
+	struct oid_list found;  /* all messages … */
+	struct awaited {        /* … and those whose body or sender may still arrive (L9) */
 		struct oid blob;
 		uint64_t size;
 	} *awaited;
@@ -51,7 +51,7 @@ struct late_mail {
 	bool has_turn;      /* (L2) */
 	struct view user;
 	int64_t removed_s;
-	bool is_junk;                       /* the current message */
+	bool is_junk;                    /* the current message */
 	size_t n_returned, n_unreturned; /* messages */
 };
 

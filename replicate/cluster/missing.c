@@ -45,7 +45,8 @@ enum fail missing_write(const char *data, struct view text, struct failure *why)
 	return f;
 }
 
-void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing, enum missing_deniers deniers)
+void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing,
+		 enum missing_deniers deniers)
 {
 	if (missing->n == 0)
 		return;

@@ -6,8 +6,8 @@
  *     MESSAGES[!] IDS USER
  *
  * IDS are the objects that no node has, 40 digits each, without separators.  The "!" says that every member that may
- * have the user was asked, laptops too.  The record may be some seconds old, so an object counts only while it is absent
- * and its account is incomplete. */
+ * have the user was asked, laptops too.  The record may be some seconds old, so an object counts only while it is
+ * absent and its account is incomplete. */
 #ifndef REPLICATE_CLUSTER_MISSING_H
 #define REPLICATE_CLUSTER_MISSING_H
 
