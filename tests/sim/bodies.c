@@ -2,9 +2,9 @@
  *
  * Messages are small, and are cut here instead of by mime/pieces.c, so that seeds stay fast.
  *
- * A body may be lost for reasons that the design accepts: a disk is lost, a merge drops deleted mail (docs/internals/
- * merge.md, "Deleted mail"), or a server forgets it before it knows of a thin node.  To tell those from broken rules,
- * a ledger records how each body has left the servers' states.
+ * A body may be lost with a disk (within.h, L1).  That of mail which users have removed may also go when a merge drops
+ * deleted mail (docs/internals/merge.md, "Deleted mail"), or a server forgets it before it knows of a thin node.  To
+ * tell those from broken rules, a ledger records how each body has left the servers' states.
  *
  * A thin node may also delete a mailbox while a server forgets deleted mail in it.  A deleted mailbox is merged as a
  * whole, so those entries return with it, *expired*: their bodies were not forgotten too early. */
@@ -390,6 +390,15 @@ static void note_dropped(struct sim_node *n)
 	clear_ids(&n->just_left);
 }
 
+/* True if a message with this body was acknowledged, and nobody has removed it. */
+static bool is_promised(const struct sim *sim, const struct oid *blob)
+{
+	for (const struct letter *l = sim->letters; l; l = l->hh.next)
+		if (l->acked && !l->may_go && oid_equal(&l->blob, blob))
+			return true;
+	return false;
+}
+
 static bool may_be_lost(struct sim *sim, const struct oid *blob)
 {
 	const struct body *b = body_of(sim, blob);
@@ -397,7 +406,7 @@ static bool may_be_lost(struct sim *sim, const struct oid *blob)
 
 	for (unsigned i = 0; i < sim->n_nodes && b->released; i++)
 		unknown |= sim->nodes[i].was_thin && !node_set_has(&b->known, i);
-	return b->dropped || unknown || bodies_was_on_lost_disk(sim, blob);
+	return ((b->dropped || unknown) && !is_promised(sim, blob)) || bodies_was_on_lost_disk(sim, blob);
 }
 
 static bool has_deletion(const struct body *b, struct stamp deleted)

@@ -300,6 +300,7 @@ static void hold(struct looking *l, const struct message *m, bool is_pending)
 		limits_note(l->sim, LIMIT_TWO_EXPUNGES);
 		node_set_drop(&i->lost, node);
 	}
+	letter->blob = m->blob;
 	bodies_note_named(l->node, &m->blob);
 	if (!is_pending)
 		node_set_add(&i->numbered, node);

@@ -209,6 +209,7 @@ struct letter {
 	struct guid guid;
 	unsigned user;
 	bool acked, may_go, moved, here;
+	struct oid blob;
 	unsigned acked_by;
 	int64_t acked_ms;         /* by that node's clock, less the simulation's start */
 	bool is_late; /* the purge of a removed user's late mail has found it; R3 then replaces K1 */
