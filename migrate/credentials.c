@@ -6,26 +6,11 @@
 #include "lib/base/log.h"
 #include "mailbox/projection.h"
 #include "migrate/steps.h"
-#include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"
 
-#define FILE_NAME "redacted"
-#define DONE      "yes\n"
-#define OWED      "no\n"
-
+#define FILE_NAME        "redacted"
 #define DIRECTORY_AUTHOR "posthorn" /* of its commits */
-
-static bool is_done(const char *data)
-{
-	struct buf text;
-	bool done;
-
-	buf_init(&text, sizeof(DONE));
-	done = datafile_read(data, FILE_NAME, &text, NULL) == FAIL_NONE && view_equal(buf_view(&text), VIEW(DONE));
-	buf_finish(&text);
-	return done;
-}
 
 static enum fail replace_directory(struct migration *m, const struct directory_node *self, struct failure *why)
 {
@@ -33,7 +18,7 @@ static enum fail replace_directory(struct migration *m, const struct directory_n
 	struct directory *empty = directory_empty();
 	struct directory *redacted = directory_redact(*m->directory, empty, empty, c);
 	struct directory *projection = directory_project(*m->directory, redacted, self, c);
-	enum fail f = is_done(m->data) ? datafile_replace(m->data, FILE_NAME, VIEW(OWED), why) : FAIL_NONE;
+	enum fail f = migrate_note_owed(m->data, FILE_NAME, why);
 
 	change_move_ref(c, DIRECTORY_REF, directory_commit(*m->directory), directory_commit(projection));
 	if (f == FAIL_NONE)
@@ -72,13 +57,13 @@ enum fail migrate_credentials(struct migration *m, const struct directory_node *
 	enum fail f = directory_exceeds_projection(*m->directory, self) ? replace_directory(m, self, why) : FAIL_NONE;
 	size_t n_kept;
 
-	if (f != FAIL_NONE || is_done(m->data))
+	if (f != FAIL_NONE || migrate_is_done(m->data, FILE_NAME))
 		return f;
 	f = drop_fetched_directory(m->store, why);
 	if (f == FAIL_NONE)
 		f = objstore_erase(m->store, &past, &n_kept, why);
 	if (f == FAIL_NONE)
-		f = datafile_replace(m->data, FILE_NAME, VIEW(DONE), why);
+		f = migrate_note_done(m->data, FILE_NAME, why);
 	if (f == FAIL_NONE)
 		log_say(LOG_INFO, "credentials-erased", "meaning",
 			"no file of this node has the credentials of users that it does not hold", NULL);

@@ -9,7 +9,30 @@
 
 #include "lib/base/banned.h"
 
-#define DONE_FILE "migrated" /* empty */
+#define ACCOUNTS_FILE "migrated"
+#define DONE          "yes\n"
+#define OWED          "no\n"
+
+bool migrate_is_done(const char *data, const char *file)
+{
+	struct buf text;
+	bool done;
+
+	buf_init(&text, sizeof(DONE));
+	done = datafile_read(data, file, &text, NULL) == FAIL_NONE && view_equal(buf_view(&text), VIEW(DONE));
+	buf_finish(&text);
+	return done;
+}
+
+enum fail migrate_note_done(const char *data, const char *file, struct failure *why)
+{
+	return datafile_replace(data, file, VIEW(DONE), why);
+}
+
+enum fail migrate_note_owed(const char *data, const char *file, struct failure *why)
+{
+	return migrate_is_done(data, file) ? datafile_replace(data, file, VIEW(OWED), why) : FAIL_NONE;
+}
 
 static void log_failure(const char *step, struct view user, const struct failure *why)
 {
@@ -68,15 +91,9 @@ static void note_format(struct migration *m)
 
 /* The accounts. ---------------------------------------------------------------------------------------------------- */
 
-static bool are_accounts_migrated(const char *data)
+enum fail migrate_expect_old_data(const char *data, struct failure *why)
 {
-	struct buf text;
-	bool exists;
-
-	buf_init(&text, SIZE_MAX);
-	exists = datafile_read(data, DONE_FILE, &text, NULL) == FAIL_NONE;
-	buf_finish(&text);
-	return exists;
+	return migrate_note_owed(data, ACCOUNTS_FILE, why);
 }
 
 static void migrate_accounts(const struct migration *m)
@@ -93,7 +110,7 @@ static void migrate_accounts(const struct migration *m)
 			is_complete = false;
 		}
 	}
-	if (is_complete && datafile_replace(m->data, DONE_FILE, VIEW(""), &why) != FAIL_NONE)
+	if (is_complete && migrate_note_done(m->data, ACCOUNTS_FILE, &why) != FAIL_NONE)
 		log_failure("mailbox-names", VIEW_NONE, &why);
 }
 
@@ -103,13 +120,12 @@ void migrate_run(struct migration *m)
 {
 	struct directory_node self = { 0 };
 	const bool is_in_cluster = directory_node(*m->directory, m->id, &self);
-	const bool is_empty = oid_is_none(directory_commit(*m->directory)); /* `init --from` may yet bring old data */
 	struct failure why;
 
 	m->credentials = (struct failure){ FAIL_NONE };
 	if (objstore_raise_format(m->store, &why) != FAIL_NONE)
 		log_failure(FORMAT_FILE, VIEW_NONE, &why);
-	if (is_empty || directory_check_own(*m->directory, m->id, NULL) != FAIL_NONE)
+	if (directory_check_own(*m->directory, m->id, NULL) != FAIL_NONE)
 		return;
 	if (is_in_cluster && !self.left && self.n_grants == 0 && !is_format_noted(*m->directory))
 		note_format(m);
@@ -119,6 +135,6 @@ void migrate_run(struct migration *m)
 			"this node's files may still have other users' password hashes; the next start tries again",
 			NULL);
 	}
-	if (!self.left && !are_accounts_migrated(m->data))
+	if (!self.left && !migrate_is_done(m->data, ACCOUNTS_FILE))
 		migrate_accounts(m);
 }

@@ -29,6 +29,9 @@ struct migration {
 /* Runs the steps that are due.  Blocks, possibly for long the first time.  Failures are logged and leave the data
  * usable, so that a node with a full disk still starts. */
 void migrate_run(struct migration *m);
+/* Makes the next migrate_run read every account again.  Call it before a backup fills the store.  Blocks.
+ * FAIL_FULL, FAIL_LATER: the disk failed. */
+enum fail migrate_expect_old_data(const char *data, struct failure *why);
 /* Runs the last step for one account of a running node, after a command has brought old mailboxes back.  Blocks.  Fails
  * as change_home of the host does. */
 enum fail migrate_account(struct node_host *host, struct view user, struct failure *why);

@@ -18,6 +18,7 @@
 #include "mailbox/renew.h"
 #include "mailbox/system_account.h"
 #include "main/offline/stopped.h"
+#include "migrate/migrate.h"
 #include "replicate/cluster/place.h"
 #include "replicate/cluster/takeover.h"
 #include "services/dns/dns_table.h"
@@ -308,6 +309,8 @@ enum fail init_from_backup(const struct conf *conf, const struct init_from *from
 	enum fail f = check_unused(conf, why);
 
 	*out = (struct init_from_result){ 0 };
+	if (f == FAIL_NONE)
+		f = migrate_expect_old_data(conf->data, why);
 	if (f == FAIL_NONE)
 		f = fetch(&s, from, &out->time, why);
 	if (f == FAIL_NONE)

@@ -123,7 +123,7 @@ class Migration(unittest.TestCase):
     def unconverted(self):
         """Returns a running node that still has decomposed names."""
         node = self.archived("format-3/decomposed/north", listeners=("https",))
-        (node.data / "migrated").touch()
+        (node.data / "migrated").write_text("yes\n")
         node.start()
         return node
 
