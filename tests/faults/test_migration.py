@@ -13,8 +13,9 @@ import urllib.parse
 
 from case import ADA
 from node import free_ports
-from nodes import until
+from nodes import Member, until
 from support import preload
+from support.backups import Place
 from support.jmap_client import Client
 from support.snapshots import RELEASED, SUFFIX, ArchivedMember
 
@@ -147,6 +148,19 @@ class Migration(unittest.TestCase):
         created = collections.Counter(mailbox_names(node)) - collections.Counter(before)
         self.assertIn("한글", created)
         self.assertTrue(all(map(is_composed, created)), created)
+
+    def test_a_site_from_a_backup_gets_composed_names_though_its_node_has_run_before(self):
+        old, place = self.unconverted(), Place(self)
+        place.begin(old)
+        old.cli("backup", "run")
+        node = Member("new", listeners=("https",))
+        self.addCleanup(node.__exit__, None, None, None)
+        node.init()
+        node.start()
+        node.stop()
+        node.cli("init", "--from", str(place.folder), "--key-stdin", given=place.key)
+        node.start()
+        self.assertIn("한글", mailbox_names(node))
 
     def test_a_command_that_only_reads_converts_nothing(self):
         node = self.archived("format-3/one/north")
