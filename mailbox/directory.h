@@ -223,7 +223,6 @@ struct directory_op {
 	struct node_key key;
 	struct evp_pkey_st *signer;    /* the private key of the node that makes the change */
 	const struct voucher *voucher; /* verified */
-	unsigned speaks;           /* the highest format that the node can do; 0: as this program */
 	bool thin;
 	bool joining;              /* the new node gets the directory from its inviter, which may still fail */
 	const struct view *grants; /* names of users */

@@ -257,11 +257,7 @@ enum fail directory_user_add(struct directory_apply *a, struct failure *why)
 	/* Whoever makes the user's first state makes it from this record alone (home_first). */
 	if (directory_members(a->next) > 1)
 		user = with_line(a, user, "shared", VIEW("yes"));
-	if (directory_format(a->next) > 1) {
-		char digit = (char)('0' + directory_format(a->next));
-
-		user = with_line(a, user, "format", view_of(&digit, 1));
-	}
+	user = with_line(a, user, "format", view_of(&(char){ '0' + FORMAT_MAX }, 1));
 	holders = directory_holders_for(a, key);
 	if (holders.len > 0)
 		user = with_line(a, user, HOLDERS_KEY, holders);

@@ -264,7 +264,7 @@ static void add_with(struct directory_apply *a, const struct directory_node *giv
 	pass_lanes(a, lanes, n, &from, &to);
 	for (unsigned i = 1; i < n; i++)
 		lowest = lanes[i] < lowest ? lanes[i] : lowest;
-	set_lane(a, &to, "works", lane_to_work_with(a->next, a->op->n_grants > 0, lowest));
+	set_lane(a, &to, "works", lane_to_work_with(a->op->n_grants > 0, lowest));
 	directory_put(a->next, DIRECTORY_NODES, from);
 	directory_put(a->next, DIRECTORY_NODES, to);
 }

@@ -68,14 +68,6 @@ struct node_id node_id_of_key(const struct node_key *key)
 
 /* Records. --------------------------------------------------------------------------------------------------------- */
 
-static uint64_t number_of(struct view value, uint64_t otherwise)
-{
-	uint64_t n = otherwise;
-
-	(void)view_decimal(value, INT64_MAX, &n);
-	return n;
-}
-
 static void take_line(struct directory_node *n, const struct record_line *line)
 {
 	if (view_equal(line->key, VIEW("address")) && n->n_addresses < NODE_ADDRESSES_MAX)
@@ -114,7 +106,6 @@ static bool read_node(const struct record *r, struct directory_node *out)
 	n.left = record_value(r, "left").len > 0;
 	n.thin = record_value(r, "thin").len > 0;
 	n.joining = record_value(r, "joining").len > 0;
-	n.speaks = (unsigned)number_of(record_value(r, "speaks"), 1);
 	*out = n;
 	return true;
 }
@@ -202,12 +193,6 @@ unsigned directory_members(const struct directory *d)
 		members += read_node(directory_record(d, DIRECTORY_NODES, i), &n) && !n.left;
 	}
 	return members;
-}
-
-unsigned directory_format(const struct directory *d)
-{
-	(void)d;
-	return FORMAT_MAX;
 }
 
 bool directory_has_member(const struct directory *d, const struct node_key *key)

@@ -27,8 +27,6 @@
  *  (N3) Where two records hold a part of a lane, it is the one's who works or worked with it, else the one's whose line is
  *       newer.  So who gives a part away just writes it into the other's record.
  *
- * In format 1 no lane is divided, and a cluster has sixteen in its life.
- *
  * Views live as long as the directory.  Nothing here blocks. */
 #ifndef MAILBOX_NODES_H
 #define MAILBOX_NODES_H
@@ -47,7 +45,6 @@ struct record;
 #define NODE_GRANTS_MAX    256u /* users of one node that does not hold all; ours */
 #define NODE_LANES_MAX     2048u /* owned by one node, and as many that it worked with before; ours */
 #define NODES_MAX          1024u /* that ever were members; ours */
-#define FORMAT_SPLIT_LANES 2u    /* the first format in which lanes are divided */
 
 struct node_id { /* the first octets of the SHA-256 of its key */
 	uint8_t at[NODE_ID_LEN];
@@ -79,7 +76,6 @@ struct directory_node {
 	bool left;
 	bool thin;
 	bool joining;
-	unsigned speaks;             /* the highest format that it can do … */
 	struct view addresses[NODE_ADDRESSES_MAX];
 	unsigned n_addresses;
 	unsigned n_grants;           /* 0: it holds every user */
@@ -96,9 +92,6 @@ bool directory_node_of_lane(const struct directory *d, uint32_t lane, struct dir
  * FAIL_REFUSED (it fits several): in words. */
 FAIL_CHECK enum fail directory_node_named(const struct directory *d, struct view name, struct directory_node *out,
 					  struct failure *why);
-
-/* That homes have from now on: the highest that all members can do. */
-unsigned directory_format(const struct directory *d);
 
 /* True if the node is a *server*: a full member that has all mail of the users that it holds. */
 static inline bool directory_node_is_server(const struct directory_node *n)
@@ -155,7 +148,7 @@ unsigned lane_next_of(const uint32_t *spare, unsigned n);
 /* Makes one of two halves, and so on, of lanes that do not overlap.  Returns how many are left. */
 unsigned lanes_unite(uint32_t *lanes, unsigned n);
 /* With which part of a spare lane a node begins to work. */
-uint32_t lane_to_work_with(const struct directory *d, bool limited, uint32_t spare);
+uint32_t lane_to_work_with(bool limited, uint32_t spare);
 /* Whether the lane, or one that it is part of, is a spare one of the node. */
 bool directory_may_work_with(const struct directory *d, const struct directory_node *n, uint32_t lane);
 /* True if a node other than `id` works or worked with a part of the lane: a rolled-back node has broken N1. */

@@ -216,7 +216,7 @@ bool directory_has_poor(const struct directory *d, const struct node_id *id, str
 	struct lane_map *m;
 	bool found = false;
 
-	if (directory_format(d) < 2 || !directory_node(d, id, &me) || me.left || me.n_grants > 0)
+	if (!directory_node(d, id, &me) || me.left || me.n_grants > 0)
 		return false;
 	m = map_create(d);
 	spare = mem_array(n, sizeof(spare[0]));
@@ -238,9 +238,9 @@ bool directory_has_poor(const struct directory *d, const struct node_id *id, str
 	return found;
 }
 
-uint32_t lane_to_work_with(const struct directory *d, bool limited, uint32_t spare)
+uint32_t lane_to_work_with(bool limited, uint32_t spare)
 {
-	for (unsigned i = 0; directory_format(d) > 1 && i < (limited ? 1 : 2) && lane_bits(spare) < LANE_BITS_MAX; i++)
+	for (unsigned i = 0; i < (limited ? 1 : 2) && lane_bits(spare) < LANE_BITS_MAX; i++)
 		spare = lane_half(spare, false);
 	return spare;
 }
@@ -318,6 +318,6 @@ bool directory_lane_next(const struct directory *d, const struct node_id *id, ui
 
 	if (n_spare == 0)
 		return false;
-	*out = lane_to_work_with(d, n.n_grants > 0, spare[lane_next_of(spare, n_spare)]);
+	*out = lane_to_work_with(n.n_grants > 0, spare[lane_next_of(spare, n_spare)]);
 	return true;
 }

@@ -10,7 +10,7 @@
 
 #include "lib/base/banned.h"
 
-#define SUBJECT           "directory of a limited node\n"
+#define SUBJECT "directory of a limited node\n"
 
 bool projection_needs_server(const struct directory *d, const struct node_id *me, struct view address)
 {

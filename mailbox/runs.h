@@ -20,7 +20,6 @@
 #include "lib/base/buf.h"
 #include "mailbox/message.h"
 
-#define FORMAT_RUNS    6u
 #define RUNS_MAX       64u   /* ranges of a shortened list besides the bases; ours: about 3 kB of text */
 #define RUNS_APART_MAX 1024u /* of any list; ours: three starts or wakeups a day, for a year without a peer */
 

@@ -20,8 +20,8 @@ struct repair {
 	struct change *change;             /* … this */
 	struct view user;
 	struct source source;
-	struct home *home;     /* with the ops so far */
-	struct buf renamed;    /* the new names, each with a NUL */
+	struct home *home;  /* with the ops so far */
+	struct buf renamed; /* the new names, each with a NUL */
 	struct arena arena;
 };
 

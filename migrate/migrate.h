@@ -7,8 +7,9 @@
  * 3. A limited node erases the credentials of other users (credentials.c).
  * 4. Mailbox names are composed (mailbox_names.c).
  *
- * Each step finds out from the data whether it is due, and each of its writes is atomic.  So after a crash or a failure,
- * the next call does the rest.  Only the last step has to read every account; DATA/migrated records that it is done. */
+ * Each step finds out from the data whether it is due, and each of its writes is atomic.  So after a crash or a
+ * failure, the next call does the rest.  Only the last step has to read every account; DATA/migrated records that it is
+ * done. */
 #ifndef MIGRATE_MIGRATE_H
 #define MIGRATE_MIGRATE_H
 

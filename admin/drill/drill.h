@@ -21,9 +21,9 @@ struct drill_server {
 	struct directory_node node;
 	const char *name; /* in ASCII */
 	bool is_down;     /* it does not answer, or accepts no mail */
-	json_t *facts;   /* its answer to task_drill_server; if it gave none, that of this node */
-	json_t *checks;  /* its port_check of each of the drill's ports; NULL: it made none */
-	json_t *sending; /* a section with what keeps it from sending */
+	json_t *facts;    /* its answer to task_drill_server; if it gave none, that of this node */
+	json_t *checks;   /* its port_check of each of the drill's ports; NULL: it made none */
+	json_t *sending;  /* a section with what keeps it from sending */
 	struct zone_addresses addresses;
 	json_t *loss[DRILL_AREAS]; /* sections of the report */
 };

@@ -8,7 +8,7 @@
 
 #include "lib/base/banned.h"
 
-#define FAILING_S 900   /* a receiver may be down this long, which spans two retries; ours */
+#define FAILING_S 900 /* a receiver may be down this long, which spans two retries; ours */
 
 /* True if the failure will not pass by itself. */
 static bool needs_action(const struct webhook *w)

@@ -400,7 +400,8 @@ static enum fail put_back(struct search *s, struct view user, struct failure *wh
 			f = h->change_home(h, user, undelete_op(s, &s->found[i], end - i), &came, why);
 		if (f == FAIL_NONE)
 			tell_back(s, &s->found[i], came);
-		if (f == FAIL_NONE && !user_input_is_composed(s->found[i].mailbox)) /* deleted under an earlier release */
+		if (f == FAIL_NONE &&
+		    !user_input_is_composed(s->found[i].mailbox)) /* deleted under an earlier release */
 			f = h->migrate_account(h, user, why);
 	}
 	return f;

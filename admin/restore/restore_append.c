@@ -88,7 +88,8 @@ enum fail restore_append_set_target(struct restore_append *b, const struct comma
 		buf_puts(&b->into, text);
 	if (!args->into || !args->folder) { /* an old state may have decomposed names */
 		buf_putc(&b->into, mailbox_name_is_collection(folder) ? ' ' : '/');
-		buf_put(&b->into, text_compose(mailbox_name_is_collection(folder) ? collection_leaf(folder) : folder, &arena));
+		buf_put(&b->into,
+			text_compose(mailbox_name_is_collection(folder) ? collection_leaf(folder) : folder, &arena));
 	} else if (subfolders_include(view_str(args->folder), folder, &below)) {
 		buf_put(&b->into, text_compose(below, &arena));
 	}

@@ -15,7 +15,6 @@
 
 #include "mailbox/directory.h"
 
-#define FORMAT_PLACEMENT      5u
 #define PLACEMENT_HOLDERS_MAX 8u    /* in one list; ours */
 #define PLACEMENT_EDITS_MAX   1000u /* users in one change of the directory; ours */
 

@@ -9,7 +9,7 @@
 #include "mailbox/directory.h"
 #include "mailbox/op.h"
 
-#define SENT_POLICY_KEY    "sent-copy"
+#define SENT_POLICY_KEY "sent-copy"
 
 enum sent_policy { SENT_POLICY_DEFAULT, SENT_POLICY_ON, SENT_POLICY_OFF };
 

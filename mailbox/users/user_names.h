@@ -26,8 +26,8 @@
  *
  * (N6) No address reopens a retired key, so the next user with that address gets a new key, and nothing that names
  *      the old one.  Programs that know only N5 take the rest of the line for an address, and choose the same key.
- * (N7) A user's record takes precedence over these lines.  From USER_RETIRE_FORMAT on, a merge leaves no record of a
- *      key that the other side has retired.
+ * (N7) A user's record takes precedence over these lines.  A merge leaves no record of a key that the other side has
+ *      retired.
  *
  * Names are in the directory's form here; directory.h has the lookups for typed names.  Nothing here blocks. */
 #ifndef MAILBOX_USERS_USER_NAMES_H
@@ -35,10 +35,9 @@
 
 #include "mailbox/directory.h"
 
-#define USER_NAME_KEY      "each-name"
-#define USER_REMOVED_KEY   "each-removed"
-#define USER_RETIRED_WORD  "retired"
-#define USER_RETIRE_FORMAT 6u
+#define USER_NAME_KEY     "each-name"
+#define USER_REMOVED_KEY  "each-removed"
+#define USER_RETIRED_WORD "retired"
 
 struct user_name {
 	struct view wanted, former, spare;

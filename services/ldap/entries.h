@@ -19,7 +19,7 @@ struct ldap_entry {
 	struct view password; /* the marker of mailbox/users/ldap_link.h */
 	struct view full_name;
 	bool is_disabled;
-	bool is_nis_alias;   /* a group that stands for a line of aliases(5): its name and members may lack a domain */
+	bool is_nis_alias; /* a group that stands for a line of aliases(5): its name and members may lack a domain */
 	struct ldap_text *mails; /* the addresses that can be a user's name */
 	struct ldap_text *aliases, *uids, *logins;
 	struct ldap_text *member_keys, *member_uids, *member_addresses;

@@ -8,7 +8,7 @@
 
 #include "lib/base/banned.h"
 
-#define SCHEME         VIEW("https://")
+#define SCHEME VIEW("https://")
 
 /* URLs. ------------------------------------------------------------------------------------------------------------ */
 

@@ -30,7 +30,6 @@ static void change_directory(struct box_test *t, struct directory **d, struct di
 	op.id = id_of(m);
 	op.key = key_of(m);
 	op.other = id_of(SERVER);
-	op.speaks = FORMAT_MAX;
 	assert_int_equal(directory_change(*d, t->store->store, &op, &next, NULL), FAIL_NONE);
 	directory_unref(d);
 	*d = next;

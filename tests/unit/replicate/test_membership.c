@@ -143,7 +143,7 @@ static void wait_s(unsigned s)
 
 /* Prior history. --------------------------------------------------------------------------------------------------- */
 
-static void add_nodes(unsigned format)
+static void add_nodes(void)
 {
 	struct directory_op found = { .kind = DIRECTORY_NODE_FOUND, .name = VIEW("north.example.org") };
 	struct directory_op add = { .kind = DIRECTORY_NODE_ADD, .name = VIEW("south.example.org") };
@@ -151,7 +151,6 @@ static void add_nodes(unsigned format)
 	for (unsigned i = 0; i < 2; i++) {
 		struct directory_op *op = i ? &add : &found;
 
-		op->speaks = format;
 		memset(op->key.at, (int)i + 1, NODE_KEY_LEN);
 		op->id = test->world->sides[i].id = node_id_of_key(&op->key);
 		side_reopen(&test->world->sides[i]);
@@ -179,7 +178,7 @@ static int setup(void **state)
 	test->world = world;
 	test->theirs = directory_empty();
 	test->ours = directory_empty();
-	add_nodes(FORMAT_MAX);
+	add_nodes();
 	begin_membership();
 	world_link(test->world);
 	world_settle(test->world);
