@@ -81,7 +81,8 @@ class Migration(unittest.TestCase):
         """Returns the outcome of an undisturbed conversion, which every interrupted one must reach too."""
         node.start()
         wanted = outcome(node)
-        self.assertEqual((wanted["damage"], wanted["file"], wanted["is_done"]), ("no damage found\n", "posthorn store 6\n", True))
+        self.assertEqual((wanted["damage"], wanted["file"]), ("no damage found\n", "posthorn store 6\n"))
+        self.assertTrue(wanted["is_done"])
         node.log_path.unlink()
         node.start()
         self.assertEqual([event for event in EVENTS if event in node.log()], [], "the second start converts nothing")
@@ -94,7 +95,8 @@ class Migration(unittest.TestCase):
             node.start()
             self.assertEqual(outcome(node), wanted, f"after a crash at sync {sync}")
             if was_last:
-                return wanted
+                break
+        return wanted
 
     def test_a_server_of_the_first_release_notes_the_format_for_all_servers(self):
         formats = self.crash_at_each_sync(self.archived("format-1/two/south"))["formats"]
