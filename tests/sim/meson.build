@@ -37,6 +37,7 @@ pinned = [
   ['--sealed', '9300096', 'a sweep keeps the forms of a retained state'],
   ['--sending', '9710105', 'a takeover over a stalled link'],
   ['--snapshots', '198', 'a rollback among removals that have left no deleted mail'],
+  ['--snapshots', '244', 'a run that counts as folded leaves its mail as deleted mail'],
   ['--snapshots', '289', 'a rollback among removals that have left no deleted mail'],
   ['--snapshots', '510', 'two states with one name are merged'],
   ['--snapshots', '1011', 'a rollback among removals that have left no deleted mail'],

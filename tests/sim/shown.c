@@ -717,7 +717,7 @@ static void take_in(struct asked *a, const struct op_result *result)
 		copies_check_bytes(a, l, i);
 		l->acked = true;
 		l->acked_by = a->node;
-		l->acked_ms = a->sim->now + a->sim->nodes[a->node].clock.wall;
+		l->acked_ms = a->sim->now + a->sim->latest_wall;
 		if (result->to[i] && !(b && find_name(b, result->to[i], &l->guid)))
 			sim_broken(a->sim, "%s says UID %u of a message that has another", a->sim->nodes[a->node].name, result->to[i]);
 		if (b && result->uidvalidity != b->uidvalidity)

@@ -34,7 +34,6 @@ static void resume(struct sim *sim, struct sim_node *n, const struct snapshot *f
 	sim_start_from_image(n);
 	if (has_memory) {
 		n->store->run.current = from->run;
-		n->reuses_stamps = true;
 		limits_note_rollback(n, from->run.began_ms);
 	}
 }
@@ -110,6 +109,7 @@ void snapshots_live(struct sim *sim, bool has_memory, bool is_long_ago)
 	sim_run(sim, sim_below(sim, 3000));
 	sim_cut(sim, alone, node_set_without(&all, &alone));
 	resume(sim, n, &snapshot, has_memory);
+	n->reuses_stamps = has_memory || is_long_ago; /* the old run goes on, or the new one counts as folded */
 	for (unsigned left = sim_below(sim, STEPS_APART_MAX); left > 0; left--) {
 		clones_client_on(sim, n->index);
 		sim_run(sim, sim_below(sim, 2000));

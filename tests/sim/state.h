@@ -211,7 +211,7 @@ struct letter {
 	bool acked, may_go, moved, here;
 	struct oid blob;
 	unsigned acked_by;
-	int64_t acked_ms;         /* by that node's clock, less the simulation's start */
+	int64_t acked_ms;         /* since the start, with the most that any clock has been ahead */
 	bool is_late; /* the purge of a removed user's late mail has found it; R3 then replaces K1 */
 	struct node_set ever;     /* nodes that have had it */
 	struct node_set once;     /* … whatever became of their disks */

@@ -8,8 +8,9 @@
  * L2  A UID may name a second message if a clone has assigned it, or if a rollback has undone it and the floor has not
  *     passed it.  If both messages reach a merge, both lose that UID.  What was numbered in a lane of which no member
  *     has heard, and is on no disk any more, may be numbered again (shown_lost.c).
- * L3  After a snapshot with memory, mail that the node has accepted in either branch may become deleted mail.  It may
- *     be lost only if it is older than keep_deleted.
+ * L3  No run shows a snapshot with memory, or a clock that is set back to before the runs that peers have folded.  Mail
+ *     that the node has accepted in either branch may then become deleted mail.  It may be lost only if it is older
+ *     than keep_deleted.
  * L4  A message that partitioned nodes have put into a mailbox may come back after an expunge, with the origin of the
  *     other side (shown.c). */
 #ifndef TESTS_SIM_WITHIN_H
