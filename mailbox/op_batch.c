@@ -5,7 +5,7 @@
  *
  *  (B1) All steps have the same stamp.  So a batch never both creates and deletes: a merge could not tell the order.
  *  (B2) A batch has the kind of one of its steps, for which the op gets its seed or its setting for deleted mail.
- *  (B3) A batch is replicated as a state, not as an op, so older nodes need not know it. */
+ *  (B3) A batch is replicated as a state, not as an op. */
 #include <assert.h>
 
 #include "mailbox/acl.h"

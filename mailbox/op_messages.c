@@ -279,7 +279,7 @@ static enum fail add_messages(struct draft *d, struct mailbox *m, struct failure
 	return f;
 }
 
-/* "\Junk" is the first mailbox of that use.  An older node takes it for a name, finds none, and INBOX gets the message. */
+/* "\Junk" is the first mailbox of that use. */
 static enum fail draft_of_use(struct draft *d, struct view name, struct mailbox **out, struct failure *why)
 {
 	enum special_use use;

@@ -1,8 +1,7 @@
 /* mailbox/op_sorted.c - delivers a message to several of a user's mailboxes, or with flags, as the user's Sieve script
  * directs.
  *
- * One op covers all the mailboxes atomically, so a retried delivery creates no duplicates.  Older nodes do not know
- * this form of the op, so they get the state. */
+ * One op covers all the mailboxes atomically, so a retried delivery creates no duplicates. */
 #include "mailbox/draft.h"
 
 #include "lib/base/banned.h"

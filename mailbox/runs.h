@@ -1,12 +1,12 @@
 /* mailbox/runs.h - which run of a node made the changes of its lane (docs/internals/merge.md, "Runs").
  *
  * A node that is rolled back uses the stamps of its lane a second time, so `seen` alone cannot tell whether a state
- * includes a change.  From format 6 on, a state also lists the ranges of clocks that it has of each run.
+ * includes a change.  So a state also lists the ranges of clocks that it has of each run.
  *
  * (U1) A state that has a change of a range has all earlier changes of that range.
  * (U2) Of a lane's ranges, the one that reaches furthest is open: it ends at `seen`, so that it grows without being
  *      written.
- * (U3) A lane's base stands for its changes before format 6, and for the ranges that were folded into it to keep the
+ * (U3) A lane's base stands for its changes without a run, and for the ranges that were folded into it to keep the
  *      list short.  A lane without ranges has only its base.
  * (U4) A range counts as folded into a base if it begins within the base, and its id is at most the base's.  Ids ascend
  *      with time, so the run that follows a rollback is never mistaken for a folded one.

@@ -1,7 +1,7 @@
 /* mailbox/snooze.h - snoozed mail: messages that wait in the mailbox Snoozed for their time to return to INBOX.
  *
  * The mailbox is known by its name, and the times are in the table ".snoozed" (docs/internals/format.md, "Snoozed
- * mail"), so older nodes replicate both.  A time applies only while its message is in that mailbox.  node/jobs/waking.h
+ * mail").  A time applies only while its message is in that mailbox.  node/jobs/waking.h
  * moves the mail.  Nothing here blocks. */
 #ifndef MAILBOX_SNOOZE_H
 #define MAILBOX_SNOOZE_H

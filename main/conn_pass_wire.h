@@ -17,7 +17,7 @@ struct passed_session {
 	const char *id;            /* in the other node's log */
 	struct login *login;       /* verified there; the caller destroys it.  NULL for submission, which has … */
 	struct smtp_handover smtp; /* … this */
-	bool is_own_login;         /* with `smtp`: conn_login_is_own; older nodes never say so */
+	bool is_own_login;         /* with `smtp`: conn_login_is_own */
 };
 
 /* Returns the fields of the call: from `smtp`, or else from c->login. */

@@ -154,7 +154,7 @@ static bool is_due(struct dns_watch *w, struct view domain, bool asked)
 	return due;
 }
 
-/* A stopped or older node shows a key's record without noting that. */
+/* A stopped node shows a key's record without noting that. */
 static void note_published_keys(struct dns_watch *w, const struct dns_check *check)
 {
 	const struct zone_entry *e = check->first;

@@ -169,7 +169,7 @@ void health_mail_tend(struct health_mail *m, const struct health *h)
 	if (send_mail(h, &why) != FAIL_NONE) {
 		log_say(LOG_WARN, "postmaster-not-told", "error", why.text, "meaning", "health checks fail", NULL);
 		m->not_before_ms = now_ms + INT64_C(1000) * RETRY_S;
-	} else if (note_mailed(h, &why) != FAIL_NONE) { /* format 1 has no such table */
+	} else if (note_mailed(h, &why) != FAIL_NONE) { /* as on a full disk */
 		m->not_before_ms = now_ms + INT64_C(1000) * DAY_S;
 	}
 }

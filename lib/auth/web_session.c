@@ -47,7 +47,6 @@ static void put_line(struct buf *out, struct view line)
 	buf_putc(out, '\n');
 }
 
-/* Older versions read "sso" as "guarded". */
 static struct view kind_of(const struct web_session *s)
 {
 	if (s->by_link)

@@ -17,10 +17,11 @@
  * (G6) A message of either side that leaves the account without a trace returns to its mailbox only on proof: the other
  *      side shows that it never had the message; or it shows that of another message of the lane, and this one is newer
  *      than all that both sides have.  Without proof, the message is retained as deleted now, if it is so recent that
- *      its trace cannot have expired.  Absence alone is no sign of a rollback: a folder that is deleted where no
- * deleted mail is kept leaves no trace either. (G7) Queued mail returns if its record vanishes before the time in its
- * line `until`, or if its lane has forked.  That is also proved if the peer has more of this node's run than this node,
- * as after a snapshot with memory.  Its record in TRANSIENT_TABLE returns with it.
+ *      its trace cannot have expired.  Absence alone is no sign of a rollback: a folder that is deleted where
+ *      no deleted mail is kept leaves no trace either.
+ * (G7) Queued mail returns if its record vanishes before the time in its line `until`, or if its lane has forked.  That
+ *      is also proved if the peer has more of this node's run than this node, as after a snapshot with memory.  Its
+ *      record in TRANSIENT_TABLE returns with it.
  *
  * For a limited peer, if the user has left (leaver.h):
  *

@@ -4,8 +4,7 @@
  *
  *     each-device 1795359399 10.0.0.7 scans@example.org scanner 9.0
  *
- * The fields are creation time (seconds since 1970), IP address or network, sender address and name.  Devices have no
- * table of their own, because older nodes merge records line by line, but unknown tables only as a whole.  Nothing here
+ * The fields are creation time (seconds since 1970), IP address or network, sender address and name.  Nothing here
  * blocks. */
 #ifndef MAILBOX_USERS_DEVICES_H
 #define MAILBOX_USERS_DEVICES_H

@@ -64,7 +64,7 @@ bool ldap_link_has_logins(const struct record *user, const struct ldap_link *lin
 	return n == link->n_logins;
 }
 
-/* An older node leaves the lines in place when it makes a user local. */
+/* A user whom an older release made local may still have the lines. */
 static const struct record *find_only_user(const struct directory *d, struct view login, bool with_suspended)
 {
 	const struct record *found = NULL, *user;

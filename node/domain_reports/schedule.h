@@ -5,8 +5,7 @@
  *      each has saved its counts.  A majority waits REPORTS_MAJORITY_S for the others, and a minority
  *      REPORTS_MINORITY_S, so one side of a shorter partition sends.  Half of the nodes are a majority if the lowest id
  *      is among them.
- * (S2) Linked nodes take turns by id, REPORTS_TURN_S apart.  So the first sends, unless it has reports switched off or
- *      runs an older version.
+ * (S2) Linked nodes take turns by id, REPORTS_TURN_S apart.  So the first sends, unless it has reports switched off.
  * (S3) The record `sent` ends a period on all nodes.  Counts that arrive after it are discarded.  That record expires,
  *      so a day older than REPORTS_DAYS_MAX is never sent.
  * (S4) A round that a crash or a failed DNS query cuts short is repeated; send.h sends nothing twice.  If both sides of

@@ -26,7 +26,7 @@ static struct view subject_of(const char *kind, struct view text, uint8_t out[SU
 	return view_of(out, SUBJECT_LEN);
 }
 
-#define TOKEN "" /* older nodes know only this kind */
+#define TOKEN ""
 #define NAME  "tls "
 
 /* The newer of two responses for a name wins, since a failed order leaves a stale one. */

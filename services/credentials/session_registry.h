@@ -2,8 +2,8 @@
  * (services/credentials/client_record.h).
  *
  * A session is valid by its signature (lib/auth/web_session.h), so one that is missing here still works: it was begun
- * by an older node or on a full disk, and is added when its page next asks who is logged in.  An ended session has an
- * entry until it expires.  It is also gossiped, which is faster, and all that older nodes understand.
+ * on a full disk, and is added when its page next asks who is logged in.  An ended session has an
+ * entry until it expires.  It is also gossiped, which is faster.
  *
  * Calls may block. */
 #ifndef SERVICES_CREDENTIALS_SESSION_REGISTRY_H
@@ -32,7 +32,7 @@ void session_registry_put_end(struct client_change *c, struct view id, int64_t e
 /* Submits the end of each listed session that has ended only in memory, because a write failed.  Does not wait.
  * True if there was such a session. */
 bool session_registry_record_ends(struct node_host *host, const struct record *clients);
-/* Gossips the ended sessions of a record again, for older nodes and event streams after a restart. */
+/* Gossips the ended sessions of a record again, for event streams after a restart. */
 void session_registry_gossip(struct node_host *host, const struct record *clients);
 
 /* Returns the fingerprint of the credentials that the sessions of `user`, a record of the directory, must have. */

@@ -101,7 +101,7 @@ static bool has_key(const struct dns_upkeep *u, struct view domain)
 	return dkim_keys_next(&u->keys, domain, &i, &key);
 }
 
-/* True if a domain has had no key for a while: it was added by a stopped, limited or older node. */
+/* True if a domain has had no key for a while: it was added by a stopped or limited node. */
 static bool lacks_keys(struct dns_upkeep *u, const struct plan_line *domain)
 {
 	while (domain && has_key(u, domain->text))

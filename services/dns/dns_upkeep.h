@@ -1,7 +1,7 @@
 /* services/dns/dns_upkeep.h - the job that keeps published DNS records up to date, and creates and rotates DKIM keys.
  *
  * (U1) One node does it: the one with the lowest id among the connected full nodes that have registered in
- *      DNS_NODES_TABLE, which older releases do not.  A node registers with its public address, for its A record.
+ *      DNS_NODES_TABLE.  A node registers with its public address, for its A record.
  * (U2) It acts only while it has caught up with a majority of the full nodes.  So the smaller side of a partition,
  *      and a removed node that does not know of its removal, publish nothing.
  * (U3) The age of a key is measured by the trusted clock (lib/base/clock_trust.h).

@@ -2,7 +2,7 @@
  *
  * Two nodes are in step if they have the same state of every account that they share, and each can read all of its
  * messages.  A thin node may lack bodies.  Full nodes compare sums of their heads, by the query `heads`.  A limited
- * node or an older release answers no such query, so there the link's counters and a PING decide. */
+ * node answers no such query, so there the link's counters and a PING decide. */
 #ifndef ADMIN_COMMANDS_CLUSTER_IN_STEP_H
 #define ADMIN_COMMANDS_CLUSTER_IN_STEP_H
 

@@ -8,7 +8,7 @@
 
 #define TRACE_QUERY_LIMIT_MAX 2000u /* entries; ours: about what fits QUERY_ANSWER_MAX */
 
-/* The query with `search` has its own kind, which an older node refuses instead of returning all entries. */
+/* The kind of the query with `search`. */
 #define TRACE_SEARCH_QUERY "trace-search"
 
 /* Returns the output of `trace --json` (docs/reference/trace.md): the newest `filter->limit` matches, and the nodes
