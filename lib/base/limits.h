@@ -182,12 +182,10 @@
 #define WIRE_PIECE_MAX           (512u << 10) /* octets of one piece of an object; ours                           */
 #define WIRE_INFLATED_MAX        (4u << 20)  /* octets of blobs and pieces of one frame; ours: deflate may shrink 1,000 times */
 #define WIRE_REFS_MAX            65536u      /* users that a link knows by number, each direction; ours           */
-#define WIRE_NODES_MAX           1024u       /* nodes that it knows so, …                                         */
-#define WIRE_NODES_MAX_1         64u         /* … in version 1; ours                                              */
+#define WIRE_NODES_MAX           1024u       /* nodes that it knows so; ours                                      */
 #define WIRE_RING_BLOBS          64u         /* blobs that passed and are told by number, …                       */
 #define WIRE_RING_BLOB_MAX       (256u << 10) /* … octets of each, …                                              */
-#define WIRE_RING_MAX            (1u << 20)  /* … and of all; for each link, so less than …                       */
-#define WIRE_RING_MAX_1          (4u << 20)  /* … in version 1; ours                                              */
+#define WIRE_RING_MAX            (1u << 20)  /* … and of all; for each link; ours                                 */
 #define WIRE_MESSAGES_MAX        4096u       /* messages that one op brings; ours                                 */
 #define WIRE_STEPS_MAX           4096u       /* in one frame; ours                                                */
 #define WIRE_WANTS_MAX           4096u       /* in one frame; ours                                                */
