@@ -1,6 +1,6 @@
 """What the nodes of a history have promised, and the verdict on what they show.  It knows only what clients and logs told it.
 
-Two of the four limits (docs/internals/merge.md) can arise here, and the ledger derives both from the events:
+Two of the four limits (docs/limits.md) can arise here, and the ledger derives both from the events:
 
 L1  An acknowledged message may be missing if every disk that was promised to hold it has been destroyed or rolled back.
     An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was logged as

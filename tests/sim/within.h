@@ -1,4 +1,4 @@
-/* tests/sim/within.h - the four limits of the guarantees (docs/internals/merge.md).  For tests/sim/ only.
+/* tests/sim/within.h - the four limits of the guarantees (docs/limits.md).  For tests/sim/ only.
  *
  * A check allows an exception only where the events of the run put that very message or UID within a limit, and still
  * demands what the limit leaves:
