@@ -4,6 +4,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/safeguard/safeguard.h"
+#include "mailbox/seal/seal_progress.h"
 #include "objstore/promise.h"
 #include "objstore/run.h"
 
@@ -67,7 +68,8 @@ static void look_at_mailbox(void *ctx, struct mailbox *theirs)
 		look_at_uids(l, theirs, ours, k->env->used->at[i]);
 }
 
-/* Each new lane halves this node's share of the UIDs, so it takes one only where the runs and the floor do not suffice.
+/* Each new lane halves this node's share of the UIDs, so it takes one only where the runs and the floor do not suffice,
+ * or where the lost changes may say that it has erased plaintext which its disk has again.
  * A limited peer never costs this node its lane, since it could take all lanes away one by one.  So it is believed only
  * as far as the runs make a merge safe without a new lane.  After the first account reveals a rollback our lane may
  * change, so former lanes are checked as well. */
@@ -88,7 +90,7 @@ enum fail keeper_check_rollback(struct taking *t, struct failure *why)
 	is_ambiguous = l.shares_run || l.lacks_run || l.run == 0;
 	ours = lanes_get(&l.lanes, env->lane);
 	is_believed = ours && env->trusts(env, t->slot);
-	needs_lane = is_believed && (is_ambiguous || l.reaches_floor);
+	needs_lane = is_believed && (is_ambiguous || l.reaches_floor || !seal_erasures_are_equal(k->tip, t->theirs));
 	if (f == FAIL_NONE && ours && !is_believed && is_ambiguous)
 		f = fail_with(why, FAIL_REFUSED, "it contains changes in lane %u, which belongs to this node",
 			      env->lane);

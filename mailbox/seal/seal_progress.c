@@ -160,6 +160,14 @@ static struct line_key done_key(const struct seal_eraser *who)
 	return key;
 }
 
+bool seal_erasures_are_equal(const struct home *a, const struct home *b)
+{
+	struct oid ids[2];
+	const bool has_table = home_table_id(a, ERASURE_TABLE, &ids[0]);
+
+	return has_table == home_table_id(b, ERASURE_TABLE, &ids[1]) && (!has_table || oid_equal(&ids[0], &ids[1]));
+}
+
 static bool find_confirmation(const struct seal_erasure *e, const struct seal_eraser *who, uint64_t *n)
 {
 	return e->record && read_confirmation(e, record_value(e->record, done_key(who).s), n);

@@ -47,7 +47,7 @@ struct seal_erasure {
 	bool is_born_sealed;   /* no node is known to have had plaintext */
 };
 
-/* A node that is restored from a copy gets its erased files back, and a new lane.  So it counts as another node. */
+/* A node that is rolled back past its erasure gets its files back, and a new lane.  So it counts as another node. */
 struct seal_eraser {
 	struct node_id node;
 	uint32_t lane;
@@ -61,6 +61,8 @@ enum seal_erasure_stage {
 	SEAL_ERASURE_DONE,
 };
 
+/* True if two states record the same erasures.  Reads nothing. */
+bool seal_erasures_are_equal(const struct home *a, const struct home *b);
 /* Fails as the source does; otherwise call seal_erasure_finish. */
 enum fail seal_erasure_read(const struct home *h, struct source *s, struct seal_erasure *out, struct failure *why);
 void seal_erasure_finish(struct seal_erasure *e);

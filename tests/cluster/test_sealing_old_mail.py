@@ -5,8 +5,10 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
+from support.clock_offset import Later
 from support.corruption import git
 from support.plaintext import find_markers, marked_message, node_files
+from support.rollback import roll_back, take_image
 from support.sealing import seal, seal_status
 from support.thin_case import NO_BODIES, ThinCase, append, bodies
 
@@ -92,7 +94,6 @@ class Servers(unittest.TestCase):
             self.assertEqual(markers(node, *names), {})
             self.assertEqual(shown(node, "INBOX", "Archive"), before)
             node.cli("fsck")
-        self.assertNotIn("mail-sealed", south.log())
         south.cli("undelete", ADA, "3")
         self.assertIn(marked_message("expunged", ADA, size=300), b"".join(bodies(south, "INBOX")))
 
@@ -151,7 +152,6 @@ class Servers(unittest.TestCase):
         self.cluster.cut(north, west)
         west.do("MOVE", "1", "Archive")
         self.cluster.heal_now(south, west)
-        until("south declines the state", lambda: "the peer lacks a new stored form" in south.log())
         self.assertEqual(shown(south, "INBOX", "Archive"), before)
         return north, south, west
 
@@ -215,6 +215,28 @@ class Servers(unittest.TestCase):
                     self.assertIn(sent[name], stored)
             self.assertEqual(markers(node, *sent), {})
             node.cli("fsck")
+
+    def test_a_node_that_is_rolled_back_to_before_the_sealing_erases_the_plaintext_again(self):
+        north, south = self.begin("north", "south")
+        north.deliver(marked_message("secret", ADA, size=300))
+        self.cluster.settle(messages=1)
+        take_image(south)
+        self.cluster.cut(north, south)
+        seal(north)
+        wait_until_sealed(north, 1, plaintext_on=[south])
+        self.cluster.heal_now(north, south)  # it confirms last, so no later confirmation makes it look again
+        wait_until_sealed(north, 1)
+        roll_back(south)
+        later = self.enterContext(Later())
+        later.go_on(60)  # the floor has passed the lost changes
+        south.serve_env = later.env
+        self.assertTrue(markers(south, "secret"))
+        south.start()
+        self.cluster.heal_now(north, south)
+        until("south has erased it again", lambda: south.log().count("plaintext-erased") == 2)
+        wait_until_sealed(north, 1)
+        for node in north, south:
+            self.assertEqual(markers(node, "secret"), {})
 
     def test_a_crash_interrupts_nothing_and_a_plain_user_keeps_the_same_message(self):
         north, = self.begin("north")
