@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.BS6M2DRU.js";import"./chunk.EBPPNQZS.js";import"./chunk.LYGDK6T6.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.R2PUDKMC.js";import"./chunk.YVFAKKQL.js";import"./chunk.GBYELI6F.js";import"./chunk.EBPPNQZS.js";import"./chunk.LYGDK6T6.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

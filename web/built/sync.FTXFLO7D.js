@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.OSD3RF2L.js";import"./chunk.A6OMRPTP.js";import"./chunk.WJGGFNLQ.js";import"./chunk.D5I5RDKW.js";import"./chunk.SOQUFMSK.js";import"./chunk.GBYELI6F.js";import"./chunk.EBPPNQZS.js";import"./chunk.LYGDK6T6.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
