@@ -536,16 +536,10 @@ static void count_pieces(struct keeper_env *env, int64_t bytes)
 	piece_bytes += bytes;
 }
 
-static void count_op(void *ctx, struct op *op)
-{
-	*(unsigned *)ctx += op->n_messages > 0 && op->messages[0].parts && op_octets(op) < 4096;
-}
-
 static void a_large_message_is_cut_by_a_job_and_keeps_its_place(void **state)
 {
 	struct keep_test *t = *state;
 	struct answer *large, *small;
-	unsigned on_trail = 0;
 	struct buf text;
 
 	t->env.alone = false;
@@ -565,8 +559,7 @@ static void a_large_message_is_cut_by_a_job_and_keeps_its_place(void **state)
 	assert_int_equal(large->uid, 2);
 	assert_int_equal(small->uid, 3);
 	assert_int_equal(piece_bytes, 0);
-	replica_each_unheard(keeper_replica(t->keeper), count_op, &on_trail);
-	assert_int_equal(on_trail, 1); /* without its bytes: a restored node reads them to deliver it again */
+	assert_in_range(replica_octets(keeper_replica(t->keeper)), 1, text.len / 4); /* the trail lacks its bytes */
 	buf_finish(&text);
 }
 

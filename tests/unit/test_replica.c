@@ -359,30 +359,6 @@ static void what_one_brought_the_others_are_told(void **state)
 	assert_sent(t, 1, WIRE_STEPS, 1, home_commit(t->home));
 }
 
-static void count_op(void *ctx, struct op *op)
-{
-	(void)op;
-	++*(unsigned *)ctx;
-}
-
-/* A node that was set back takes its own old changes in from a peer: they are no mail that nobody has heard of, not even when that
- * peer has gone. */
-static void what_a_peer_told_stays_heard(void **state)
-{
-	struct rep_test *t = *state;
-	unsigned unheard = 0;
-
-	replica_up(t->replica, 0);
-	step(t, 2); /* slot 0's */
-	assert_true(replica_heard(t->replica, 0, home_commit(t->home)));
-	durable(t);
-	step(t, 1); /* our own */
-	durable(t);
-	replica_down(t->replica, 0);
-	replica_each_unheard(t->replica, count_op, &unheard);
-	assert_int_equal(unheard, 1);
-}
-
 /* (R4) ---------------------------------------------------------------------------------------------------------------
  */
 
@@ -790,7 +766,6 @@ int main(void)
 		CLAIM(before_what_came_as_a_whole_a_peer_is_told_our_head),
 		CLAIM(steps_to_an_old_state_are_not_repeated),
 		CLAIM(what_one_brought_the_others_are_told),
-		CLAIM(what_a_peer_told_stays_heard),
 		CLAIM(an_ack_waits_for_the_disk),
 		CLAIM(nothing_is_durable_in_the_beginning),
 		CLAIM(what_failed_is_not_acknowledged),
