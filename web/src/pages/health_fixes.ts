@@ -140,7 +140,10 @@ function nodeFixes(): Row[] {
         advice: t('Set client_host on the command line, to a name that no node has.'),
       },
     ],
-    [['clock-behind', 'clock-jumped', 'peer-clock'], { ...nodes, advice: t('Turn on time synchronization (NTP) on every node.') }],
+    [
+      ['clock-behind', 'clock-jumped', 'peer-clock'],
+      { ...nodes, advice: t('Turn on time synchronization (NTP) on every node.') },
+    ],
     [
       ['peer-*', 'offline', 'changes-postponed', 'hold-waiting', 'mail-incomplete', 'move-stalled', 'queue-spooled'],
       { ...nodes, advice: t('Check that the other node is running and reachable. Remove it if it is lost for good.') },
