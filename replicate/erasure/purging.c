@@ -29,6 +29,7 @@
 #include "mailbox/users/placement.h"
 #include "mailbox/users/user_names.h"
 #include "msgtrace/erase.h"
+#include "objstore/run.h"
 #include "replicate/cluster/watch.h"
 #include "replicate/erasure/erased_level.h"
 #include "replicate/erasure/erasure_query.h"
@@ -508,21 +509,41 @@ static enum fail erase_history(const struct purge_check *c, bool has_old_files, 
 	return f == FAIL_NONE ? node->erase_transient(node->ctx, why) : f;
 }
 
-static enum fail repeat_missed_purges(const struct purge_check *c, struct failure *why)
+/* The restored node may have moved or copied a message, and a peer's state says that it has done the purge. */
+static enum fail take_out_listed(struct purge_check *c, const struct table_records *all, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	c->has_user = false;
+	for (size_t i = 0; i < all->n && f == FAIL_NONE; i++) {
+		c->record = all->at[i];
+		purge_read(c->record, c->arena, &c->purge);
+		if (c->purge.n_blobs > 0 && count_stored(c) > 0)
+			f = take_out_again(c, why);
+	}
+	return f;
+}
+
+static enum fail repeat_missed_purges(struct purge_check *c, const struct table_records *all, struct failure *why)
 {
 	const char *data = c->purging->node.host->data;
 	struct erased_level erased = erased_level_read(data, c->name);
 	const bool has_old_files = stamp_is_newer(c->level.origin, erased.origin);
 	const bool is_due = has_old_files || erased.has_merged_older;
 	const struct purged_user *u = c->user;
-	enum fail f;
+	enum fail f = FAIL_NONE;
 
 	if (!is_due && !(u->predates_level && u->may_be_back))
 		return FAIL_NONE;
 	if (!is_due) /* so that the duty survives a crash */
 		(void)erased_level_write(data, c->name,
 					 (struct erased_level){ erased.origin, .has_merged_older = true }, NULL);
-	f = erase_history(c, has_old_files, why);
+	/* Files also count as old on a node that is new, or was upgraded.  It must spare mail that was restored since.
+	 */
+	if (!has_old_files || objstore_other_runs(c->purging->node.host->store).rolled_back_s > 0)
+		f = take_out_listed(c, all, why);
+	if (f == FAIL_NONE)
+		f = erase_history(c, has_old_files, why);
 	erased = (struct erased_level){ .origin = has_old_files ? c->level.origin : erased.origin };
 	if (f == FAIL_NONE)
 		f = erased_level_write(data, c->name, erased, why);
@@ -671,7 +692,7 @@ static void look_at_home(struct purge_check *c, struct outcome *o)
 	if (o->fail == FAIL_NONE)
 		c->level = home_purge_level(h);
 	if (c->level.origin.clock > 0)
-		o->fail = repeat_missed_purges(c, &o->why);
+		o->fail = repeat_missed_purges(c, &all, &o->why);
 	o->any = o->fail != FAIL_NONE;
 	c->modseq = h ? home_modseq(h) : 0;
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {

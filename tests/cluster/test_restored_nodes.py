@@ -33,9 +33,9 @@ def has_purge_record(node):
 
 
 class ForgottenPurge(unittest.TestCase):
-    """The image of the second node is from before a purge, whose record has expired."""
+    """The image of the second node is from before a purge that has ended."""
 
-    def purge_and_roll_back(self, grants):
+    def purge_and_roll_back(self, grants, has_expired=True):
         later = self.enterContext(Later(waits=True))
         self.cluster = self.enterContext(Cluster("north", make=lambda name: Member(name, serve_env=later.env)))
         north, other = self.cluster.members[0], Member("south", serve_env=later.env)
@@ -47,8 +47,8 @@ class ForgottenPurge(unittest.TestCase):
         self.cluster.heal_now(north, other)
         north.cli("purge", ADA, "INBOX", str(north.uid_of("secret")))
         until("the purge has ended", lambda: all("purged-everywhere" in node.log() for node in (north, other)))
-        later.go_on(2 * DAY_S)
-        until("its record has expired", lambda: not has_purge_record(north), 60)
+        later.go_on(2 * DAY_S if has_expired else 60)
+        until("its record has expired, or not", lambda: has_purge_record(north) != has_expired, 60)
         self.cluster.heal_now(north, other)
         self.cluster.settle(messages=1)
         self.assertNotIn("purge-repeated", north.log() + other.log())
@@ -74,6 +74,12 @@ class ForgottenPurge(unittest.TestCase):
 
     def test_a_restored_server_that_is_not_used_erases_it_too(self):
         self.assert_is_erased_again(*self.purge_and_roll_back([]))
+
+    def test_a_message_that_is_moved_and_copied_there_goes_while_the_record_lasts(self):
+        north, south = self.purge_and_roll_back([], has_expired=False)
+        south.do("COPY", str(south.uid_of("secret")), "Trash")
+        south.do("MOVE", str(south.uid_of("secret")), "Archive")
+        self.assert_is_erased_again(north, south)
 
 
 class OnlyNode(unittest.TestCase):
