@@ -32,6 +32,8 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 					 units_duration(p->clock_ahead_s < 0 ? -p->clock_ahead_s : p->clock_ahead_s).s,
 					 p->clock_ahead_s < 0 ? "behind" : "ahead of"),
 			   "correct the wrong clock: timedatectl set-ntp true");
+	if (p->release != PEER_IS_COMPATIBLE)
+		return; /* it runs, and removing it would strand its mail */
 	if (p->connected || p->refuses || member->n_grants > 0 || health_is_laptop(h))
 		return; /* a laptop may be offline indefinitely */
 	if (silent_s > LOST_S)

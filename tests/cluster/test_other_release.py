@@ -81,6 +81,7 @@ class Links(OtherRelease):
             self.assertIn(f"upgrade {SOUTH} (protocol {greeting[2]}, format {greeting[4]})".encode(), answer)
         self.assertEqual(answer[1], BYE, "release 1.1 would take a HELLO for a link, and dial again at once")
         self.assert_says_upgrade(north, SOUTH, NORTH)
+        self.assertNotIn("peer-disconnected", north.health(), "its advice is to remove the node")
         self.assertGreater(north.links()["south"]["behind_changes"], 0, "a refused HELLO is no sign of life")
         events = north.log()[logged:]
         self.assertEqual(events.count("upgrade-needed"), 1)
