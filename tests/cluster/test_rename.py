@@ -3,9 +3,7 @@
 import contextlib
 import imaplib
 import json
-import pathlib
 import poplib
-import re
 import smtplib
 import unittest
 
@@ -270,31 +268,6 @@ class OneNode(unittest.TestCase):
         node.deliver(message("later"), user=old)
         self.assertEqual(subjects(node, new, done["said"].strip()), ["later", old])
         self.assertEqual(seal_status(node, new)["user"], new)
-
-
-class EarlyBuild(unittest.TestCase):
-    def test_a_server_with_format_5_but_without_renames_is_named(self):
-        # This program stands in for it, with the version of such a build.
-        cluster = self.enterContext(Cluster("north", "south", make=make))
-        north, south = cluster.members
-        current, early = pathlib.Path(south.posthorn), south.folder / "posthorn"
-        version = re.search(r"\d\S+", south.cli("version").stdout)[0].encode()
-        early.write_bytes(current.read_bytes().replace(version + b"\0", b"0.2.0+20261227.1200".ljust(len(version) + 1, b"\0")))
-        early.chmod(0o755)
-
-        def restart(program):
-            south.stop()
-            south.posthorn = str(program)
-            south.start()
-
-        restart(early)
-        until("north has the version", lambda: "20261227.1200" in north.cli("cluster", "status", "--json", check=False).stdout)
-        rename = ("user", "rename", BOB, "rob@example.org")
-        for words in rename, ("domain", "add", "example.net", "--alias-of", "example.org"), ("make-room", "on", BOB):
-            self.assertIn("needs a newer version on south", north.cli(*words, check=False).stderr)
-        self.assertIn("still let the user log in", north.cli("user", "suspend", BOB).stderr)
-        restart(current)
-        until("it is permitted", lambda: north.cli(*rename, check=False).returncode == 0)
 
 
 class Partition(unittest.TestCase):

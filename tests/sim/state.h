@@ -334,7 +334,7 @@ void node_wakes(struct sim_node *n, int64_t at);
 void node_commit(struct sim *sim, struct choice *c);
 bool node_is_idle(const struct sim_node *n);
 enum fail node_change(struct sim_node *n, struct directory_op *op, struct failure *why);
-/* Lends the key with which the node signs vouchers; NULL if it runs an older release. */
+/* Lends the key with which the node signs vouchers. */
 struct evp_pkey_st *node_signer(const struct sim_node *n);
 void node_finish(struct sim_node *n);
 
