@@ -103,7 +103,7 @@ class Packs(unittest.TestCase):
         place.begin(node)
         node.cli("backup", "run")
         new, _ = begin_from(self, str(place.folder), place.key)
-        restart(new, LIMITS, new.posthorn)
+        restart(new, LIMITS)
         wait_for_small_packs(new)
         self.assertEqual(len(new.names()), 20)
         new.cli("fsck")
