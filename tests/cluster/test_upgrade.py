@@ -17,6 +17,7 @@ from nodes import Cluster, Member, until  # noqa: E402
 from support.corruption import git  # noqa: E402
 from support.old_mail import expunge  # noqa: E402
 from support.old_releases import older_program  # noqa: E402
+from support.sealing import seal, seal_status  # noqa: E402
 from support.snapshots import OldSite, roots  # noqa: E402
 from test_apart import Client  # noqa: E402
 from test_believers import Believer  # noqa: E402
@@ -175,6 +176,27 @@ class Upgrade(UpgradeCase):
         self.cluster.check_refs()
         for node in nodes:
             self.assertNotIn("warn steps-not-applied", node.log())
+
+    def test_each_program_undeletes_purges_and_seals_for_the_other(self):
+        nodes = self.enter("north", "south", users={ADA: "a long enough password", BOB: "another long password"})
+        self.update(nodes[1])
+        for number, (node, user) in enumerate(zip(nodes, (ADA, BOB), strict=True), 1):
+            node.deliver(message("back"), message("purged"), user=user)
+            self.cluster.settle([user], messages=2)
+            back = str(node.uid_of("back", user))
+            node.do("STORE", back, "+FLAGS", "(\\Deleted)", user=user)
+            node.do("EXPUNGE", back, user=user)
+            node.cli("undelete", user, "--uid", back)
+            node.cli("purge", user, "INBOX", str(node.uid_of("purged", user)))
+            until("it is purged", lambda number=number: all(one.log().count("purged-everywhere") == number for one in nodes))
+            seal(node, user)
+            until("it is sealed", lambda node=node, user=user: not seal_status(node, user)["plaintext_on"])
+            node.deliver(message("sealed"), user=user)
+            self.cluster.settle([user], messages=2)
+            self.assertEqual([sorted(one.names(user).values()) for one in nodes], [["back", "sealed"]] * 2)
+        self.cluster.check_refs()
+        for node in nodes:
+            self.assertNotRegex(node.log(), "warn steps-not-applied|mail-retained|purge-repeated")
 
     def check_directory(self, updated, servers):
         """Checks that a newly created user can log in and receive mail at all nodes."""
