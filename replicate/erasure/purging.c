@@ -386,7 +386,7 @@ static void note_open(const struct purge_check *c)
 }
 
 /* True if a member that may have the mail has not done the purge yet.  `only_holders`: a server that replicates the
- * account, and has ever linked. */
+ * account.  One that has never linked has only mail of its own, so it counts only for the end of a whole account. */
 static bool is_open(const struct purge_check *c, bool only_holders)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
@@ -396,8 +396,8 @@ static bool is_open(const struct purge_check *c, bool only_holders)
 		struct directory_node n;
 
 		open = directory_node_at(d, i, &n) && !n.left && directory_may_have(d, &n.id, c->name) &&
-		       !purge_is_done_by(c->record, &n.id) &&
-		       !(only_holders && (n.n_grants > 0 || n.joining || placement_excludes(d, &n.id, c->name)));
+		       !purge_is_done_by(c->record, &n.id) && !(n.joining && (only_holders || c->purge.n_blobs > 0)) &&
+		       !(only_holders && (n.n_grants > 0 || placement_excludes(d, &n.id, c->name)));
 	}
 	directory_unref(&d);
 	return open;

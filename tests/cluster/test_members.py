@@ -71,6 +71,17 @@ class Members(unittest.TestCase):
         self.cluster.settle(messages=3)
         self.cluster.check_refs()
 
+    def test_a_purge_does_not_wait_for_a_node_that_has_joined_and_never_run(self):
+        north, = self.enter("north")
+        north.deliver(message("kept"), message("purged"))
+        south = self.newcomer("south")
+        south.init()
+        south.cli("cluster", "join", north.cli("cluster", "invite", "--address", north.peers).stdout.strip())
+        north.cli("purge", ADA, "INBOX", str(north.uid_of("purged")))
+        until("the purge has ended", lambda: "purged-everywhere" in north.log())
+        south.start()
+        until("south has the other message", lambda: list(south.names().values()) == ["kept"])
+
     def test_a_node_joins_while_it_runs(self):
         north, = self.enter("north")
         north.deliver(message("before"))
