@@ -131,16 +131,6 @@ struct lane_set *lane_set_of(struct lanes *l)
 	return s;
 }
 
-struct lane_set *lane_set_of_bits(uint64_t bits)
-{
-	uint32_t lanes[64];
-	unsigned n = 0;
-
-	for (; bits; bits &= bits - 1)
-		lanes[n++] = (uint32_t)__builtin_ctzll(bits);
-	return lane_set_create(lanes, n);
-}
-
 uint64_t lane_set_bits(const struct lane_set *s)
 {
 	uint64_t bits = 0;

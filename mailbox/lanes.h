@@ -93,9 +93,8 @@ struct lane_set {
 struct lane_set *lane_set_create(const uint32_t *lanes, unsigned n); /* ascending */
 /* Returns the set of lanes that have a number in `l`, and frees `l`. */
 struct lane_set *lane_set_of(struct lanes *l);
-/* Convert between a set and a bitmap of the lanes 0 to 63. */
-struct lane_set *lane_set_of_bits(uint64_t bits);
-uint64_t lane_set_bits(const struct lane_set *s); /* ignores higher lanes */
+/* Returns the lanes 0 to 63 as a bitmap. */
+uint64_t lane_set_bits(const struct lane_set *s);
 struct lane_set *lane_set_ref(struct lane_set *s);
 void lane_set_unref(struct lane_set **s);
 bool lane_set_has(const struct lane_set *s, uint32_t lane);

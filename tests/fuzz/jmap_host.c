@@ -15,6 +15,8 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/merge/memory.h"
 
+#include "../unit/lanes_help.h"
+
 #include "lib/base/banned.h"
 
 #define ACCOUNTS   3u

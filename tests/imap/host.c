@@ -7,6 +7,8 @@
 #include "merge/merge.h"
 #include "../merge/old_states.h"
 
+#include "../unit/lanes_help.h"
+
 #include "lib/base/banned.h"
 
 #define SEGMENT_LEN (4u << 20)

@@ -26,6 +26,8 @@
 #include "memory.h"
 #include "merge/merge.h"
 
+#include "../unit/lanes_help.h"
+
 #include "lib/base/banned.h"
 
 #define NODES 8u

@@ -14,6 +14,8 @@
 #include "world_state.h"
 #include "objstore/format.h"
 
+#include "../unit/lanes_help.h"
+
 #include "lib/base/banned.h"
 
 char broken_text[600];

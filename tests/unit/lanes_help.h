@@ -13,6 +13,16 @@ static inline uint64_t bits_of(const uint32_t *lanes, unsigned n)
 	return bits;
 }
 
+static inline struct lane_set *lane_set_of_bits(uint64_t bits)
+{
+	uint32_t lanes[64];
+	unsigned n = 0;
+
+	for (; bits; bits &= bits - 1)
+		lanes[n++] = (uint32_t)__builtin_ctzll(bits);
+	return lane_set_create(lanes, n);
+}
+
 static inline uint64_t own_bits(const struct directory *d, const struct directory_node *n)
 {
 	uint32_t lanes[NODE_LANES_MAX];

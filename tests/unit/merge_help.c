@@ -2,6 +2,8 @@
 
 #include "mailbox/state.h"
 
+#include "lanes_help.h"
+
 #include "lib/base/banned.h"
 
 void keep_change(struct merge_test *t, struct change *c)

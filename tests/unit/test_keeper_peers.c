@@ -10,6 +10,8 @@
 #include "store_help.h"
 #include "unit.h"
 
+#include "lanes_help.h"
+
 #include "lib/base/banned.h"
 
 #define SLOT  (PEERS_MAX - 1)

@@ -3,6 +3,8 @@
 
 #include <libdeflate.h>
 
+#include "lanes_help.h"
+
 #include "lib/base/banned.h"
 
 /* All comes back. -------------------------------------------------------------------------------------------------- */
