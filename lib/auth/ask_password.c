@@ -13,7 +13,14 @@
 
 #include "lib/base/banned.h"
 
-#define INTERRUPT 3 /* Ctrl-C */
+#define INTERRUPT      3    /* Ctrl-C */
+#define UTF16_MARK_MIN 0xfe /* the lower byte of a byte order mark */
+
+/* A secret is too short for a guess: without a byte order mark, a NUL is a mistake. */
+static enum text_encoding marked_encoding(struct view line)
+{
+	return line.len > 0 && line.at[0] >= UTF16_MARK_MIN ? text_encoding_of(line) : TEXT_8_BIT;
+}
 
 /* True if `c` ends the line.  In UTF-16 a newline is two bytes, and either value may also occur in another
  * character. */
@@ -50,7 +57,7 @@ static bool read_line(int fd, struct buf *out)
 		buf_putc(out, c);
 		got = true;
 		if (!is_typed)
-			encoding = text_encoding_of(buf_view(out));
+			encoding = marked_encoding(buf_view(out));
 	}
 	if (encoding != TEXT_8_BIT)
 		out->len -= out->len % 2; /* the first byte of the newline */
@@ -68,7 +75,7 @@ static enum fail read_secret(const char *what, struct buf *out, struct failure *
 
 	buf_clear(out);
 	got = read_line(STDIN_FILENO, out);
-	if (!text_convert(out, TEXT_KEEP_BYTES))
+	if (marked_encoding(buf_view(out)) == text_encoding_of(buf_view(out)) && !text_convert(out, TEXT_KEEP_BYTES))
 		return fail_with(why, FAIL_REFUSED, "the first line of standard input is not text");
 	drop_return(out);
 	if (out->len == 0 || (!got && buf_fits(out)))
