@@ -74,17 +74,11 @@ enum fail vanished_range_with_tombstones(struct mailbox *m, struct source *s, ui
 					 struct failure *why)
 {
 	const uint64_t complete_since = m->info.deleted_mail.since;
-	const uint64_t untraced = deleted_mail_untraced(&m->info.deleted_mail);
-	enum fail f = FAIL_NONE;
 
 	*out = (struct uid_range){ 1, complete_since ? UID_LAST : 0 };
-	if (modseq < untraced && modseq_of(m->created) < untraced)
-		f = vanished_uid_assigned_after(m, s, untraced, &out->first, why);
-	/* A renumbering leaves no tombstone.  But its merge changes each message above the old UID, which only one side
-	 * had. */
-	if (f == FAIL_NONE && modseq < complete_since && untraced < complete_since)
-		f = vanished_uid_assigned_by(m, s, modseq, &out->last, why);
-	return f;
+	if (modseq >= complete_since || modseq_of(m->created) >= complete_since)
+		return FAIL_NONE;
+	return vanished_uid_assigned_after(m, s, complete_since, &out->first, why);
 }
 
 enum fail vanished_find_trace(struct mailbox *m, struct source *s, uint32_t uid, struct failure *why)

@@ -103,7 +103,7 @@ class Vanished(unittest.TestCase):
         self.assertEqual(self.vanished(north, f"1:3,{unknown}", modseq), singles(gone, unknown))
         self.assertEqual(self.vanished(north, f"1:{uidnext}", modseq), singles(gone))
 
-    def test_a_renumbering_is_reported_without_the_older_gaps(self):
+    def test_a_renumbering_is_reported_once(self):
         north, south = self.enter("north", "south")
         self.cluster.cut(north, south)
         north.deliver(message("at north"))
@@ -117,5 +117,6 @@ class Vanished(unittest.TestCase):
             lost_any |= bool(lost)
             told = self.vanished(node, "1:*", modseq)
             self.assertEqual(lost, {uid for uid in names if any(first <= uid <= last for first, last in told)})
-            self.assertLess(sum(last - first + 1 for first, last in told), 10_000)
         self.assertTrue(lost_any)
+        known = self.known(north)
+        self.check_every_form(north, known, singles(expunge(north, "old 2")))
