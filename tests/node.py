@@ -151,7 +151,7 @@ class Node:
         done = subprocess.run([posthorn, "-c", str(self.conf), *words], input=given, text=True, capture_output=True,
                               timeout=300, check=False, env=os.environ | (env or {}))
         if check and done.returncode != 0:
-            raise RuntimeError(f"posthorn {' '.join(words)}: exit {done.returncode}: {done.stdout}{done.stderr}")
+            raise RuntimeError(f"posthorn {' '.join(map(str, words))}: exit {done.returncode}: {done.stdout}{done.stderr}")
         return done
 
     def write_conf(self):

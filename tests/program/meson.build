@@ -14,7 +14,7 @@ if get_option('b_sanitize') == 'none'
   endforeach
   process_test_tools += executable('posthorn-client', objects: posthorn.extract_objects('main.c'), pie: false,
     link_args: archives + ['-no-pie', '-Wl,-z,lazy', '-Wl,--unresolved-symbols=ignore-all'], link_depends: posthorn,
-    dependencies: [threads, crypto, glib, idn2, jansson, ldns, xxhash])
+    dependencies: [threads, crypto, glib, icu, idn2, jansson, ldns, xxhash])
 endif
 
 process_test_tools += executable('posthorn-faulty', 'faulty_parsers.c', objects: posthorn.extract_objects('main.c'),
