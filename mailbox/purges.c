@@ -11,6 +11,7 @@
 
 #define BLOB     "each-blob"
 #define DONE     "each-done"
+#define ORIGIN   "origin"
 #define PIECE    "each-piece"
 #define UNLISTED "unlisted"
 
@@ -29,9 +30,24 @@ static struct oid *read_ids(const struct record *r, struct view key, struct aren
 	return ids;
 }
 
+static bool cut_stamp(struct view *text, struct stamp *out)
+{
+	uint64_t clock, lane;
+
+	if (!view_decimal(view_cut(text, ' '), CLOCK_MAX, &clock) ||
+	    !view_decimal(view_cut(text, ' '), UINT32_MAX, &lane))
+		return false;
+	*out = (struct stamp){ clock, (uint32_t)lane };
+	return true;
+}
+
 void purge_read(const struct record *r, struct arena *arena, struct purge *out)
 {
+	struct view origin = record_value(r, ORIGIN);
+
 	*out = (struct purge){ .name = r->name, .created = record_created(r) };
+	if (!cut_stamp(&origin, &out->origin))
+		out->origin = record_origin(r);
 	out->blobs = read_ids(r, VIEW(BLOB), arena, &out->n_blobs);
 	out->pieces = read_ids(r, VIEW(PIECE), arena, &out->n_pieces);
 	out->unlisted = record_has(r, UNLISTED, VIEW("yes"));
@@ -100,15 +116,29 @@ struct record *purge_with_pieces(const struct record *r, const struct oid *piece
 	return next;
 }
 
+struct op *purge_erased_op(const struct purge *p)
+{
+	struct buf edits;
+	struct op *op;
+
+	buf_init(&edits, RECORD_LEN_MAX);
+	for (unsigned i = 0; i < p->n_blobs; i++)
+		table_put_edit(&edits, '+', BLOB, view_str(oid_hex(&p->blobs[i]).s));
+	buf_printf(&edits, "+" ORIGIN " %llu %u\n", (unsigned long long)p->origin.clock, p->origin.lane);
+	op = op_create_record(ERASED_TABLE, p->name, buf_view(&edits));
+	buf_finish(&edits);
+	return op;
+}
+
 struct purge_level home_purge_level(const struct home *h)
 {
 	struct view text = home_setting(h, PURGE_LEVEL_KEY);
-	uint64_t clock, lane, created;
+	struct stamp origin;
+	uint64_t created;
 
-	if (!view_decimal(view_cut(&text, ' '), CLOCK_MAX, &clock) ||
-	    !view_decimal(view_cut(&text, ' '), UINT32_MAX, &lane) || !view_decimal(text, INT64_MAX / 2000, &created))
+	if (!cut_stamp(&text, &origin) || !view_decimal(text, INT64_MAX / 2000, &created))
 		return (struct purge_level){ 0 };
-	return (struct purge_level){ { clock, (uint32_t)lane }, (int64_t)created };
+	return (struct purge_level){ origin, (int64_t)created };
 }
 
 struct op *purge_level_op(struct purge_level level)

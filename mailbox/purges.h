@@ -5,7 +5,9 @@
  * done so.
  *
  * A node that is restored from an older image has the messages again, and no record tells it so.  So the account keeps
- * its *purge level* for good: which purge was the newest to be completed.  It does not say what was purged.
+ * two things for good.  The table `.erased` has the ids of the messages of each completed purge, so that a merge takes
+ * none of them from a state that is older.  The *purge level* says which purge was the newest to be completed, so that
+ * nodes know when to erase their history again.
  *
  * Nothing here blocks. */
 #ifndef MAILBOX_PURGES_H
@@ -15,6 +17,7 @@
 #include "mailbox/table.h"
 
 #define PURGES_TABLE     VIEW(".purged")
+#define ERASED_TABLE     VIEW(".erased")
 #define PURGE_LEVEL_KEY  VIEW("purged") /* the setting; its value is `CLOCK LANE TIME` */
 #define PURGE_PIECES_MAX 2048u          /* listed in a record; ours: they fit beside PURGE_MAX messages */
 
@@ -22,17 +25,18 @@
 bool home_has_purges(const struct home *h);
 
 struct purge {
-	struct view name;  /* of the record */
-	int64_t created;   /* seconds since 1970 */
-	struct oid *blobs; /* of the messages */
-	unsigned n_blobs;  /* 0: all of the account's mail */
+	struct view name;    /* of the record */
+	struct stamp origin; /* the change that began the purge */
+	int64_t created;     /* seconds since 1970 */
+	struct oid *blobs;   /* of the messages */
+	unsigned n_blobs;    /* 0: all of the account's mail */
 	/* The trees and pieces that they are stored in, on any node (parts.h).  Other mail may share these. */
 	struct oid *pieces;
 	unsigned n_pieces;
 	bool unlisted; /* there are more, so all of the account's garbage must be erased */
 };
 
-/* Parses a purge record.  The ids are allocated in `arena`; the name is borrowed from the record. */
+/* Parses a record of either table.  The ids are allocated in `arena`; the name is borrowed from the record. */
 void purge_read(const struct record *r, struct arena *arena, struct purge *out);
 bool purge_is_done_by(const struct record *r, const struct node_id *node);
 bool purge_lists_piece(const struct record *r, const struct oid *id);
@@ -42,6 +46,9 @@ struct record *purge_record(struct view name, int64_t created, const struct oid 
 /* Returns the record with these pieces too, or with `unlisted` if they are too many; NULL if that changes nothing. */
 struct record *purge_with_pieces(const struct record *r, const struct oid *pieces, unsigned n, bool unlisted,
 				 struct stamp stamp);
+
+/* Returns the op that adds a completed purge of some messages to ERASED_TABLE. */
+struct op *purge_erased_op(const struct purge *p);
 
 struct purge_level {
 	struct stamp origin; /* of the purge's record; zeros: there is no level */

@@ -36,8 +36,8 @@ bool keeper_may_replay(const struct keeper *k, unsigned slot, const struct op *o
 		if (op->messages[i].promised)
 			return false;
 	if (op->kind == OP_RECORD)
-		return !view_equal(op->target, PURGES_TABLE) && !view_equal(op->target, SEAL_TABLE) &&
-		       !sets_attachment(op->edits);
+		return !view_equal(op->target, PURGES_TABLE) && !view_equal(op->target, ERASED_TABLE) &&
+		       !view_equal(op->target, SEAL_TABLE) && !sets_attachment(op->edits);
 	return op->kind != OP_PURGE && !(op->kind == OP_SETTING && view_equal(op->name, PURGE_LEVEL_KEY));
 }
 

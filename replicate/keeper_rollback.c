@@ -212,7 +212,7 @@ enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct ho
 	else
 		home_unref(amended);
 	/* Mail also leaves without a trace on an ordinary day, so only a proved rollback raises the alarm. */
-	if (*amended && (report.returned > 0 || own.lanes.n > 0))
+	if (*amended && (report.returned > 0 || (report.retained > 0 && own.lanes.n > 0)))
 		keeper_report_untraced(k, report.returned, report.retained);
 	lanes_finish(&own.lanes);
 	safeguard_report_finish(&report);

@@ -1,7 +1,6 @@
-/* mailbox/safeguard/safeguard.c - amends a state from a peer (safeguard.h): its purges, and the commit. */
+/* mailbox/safeguard/safeguard.c - amends a state from a peer (safeguard.h): the order of the rules, and the commit. */
 #include "lib/base/limits.h"
 #include "mailbox/change_source.h"
-#include "mailbox/purges.h"
 #include "mailbox/safeguard/safeguard_state.h"
 #include "mailbox/seal/seal.h"
 
@@ -37,8 +36,6 @@ void safeguard_report_finish(struct safeguard_report *r)
 	*r = (struct safeguard_report){ 0 };
 }
 
-/* Purges. ---------------------------------------------------------------------------------------------------------- */
-
 const struct record *amending_find_record(const struct table_records *all, struct view name)
 {
 	for (size_t i = 0; i < all->n; i++)
@@ -46,80 +43,6 @@ const struct record *amending_find_record(const struct table_records *all, struc
 			return all->at[i];
 	return NULL;
 }
-
-/* The limited node carries out the servers' purges too, and that must not be undone. */
-static void note_purged(struct amending *a, const struct record *r)
-{
-	struct purge purge;
-
-	purge_read(r, &a->arena, &purge);
-	a->all_purged |= purge.n_blobs == 0 && a->by->user_is_removed;
-	for (unsigned i = 0; i < purge.n_blobs; i++)
-		(void)oid_set_add(&a->purged, &purge.blobs[i], NULL);
-}
-
-static bool purges_same_mail(struct amending *a, const struct record *x, const struct record *y)
-{
-	struct purge p, q;
-
-	purge_read(x, &a->arena, &p);
-	purge_read(y, &a->arena, &q);
-	return p.n_blobs == q.n_blobs &&
-	       (p.n_blobs == 0 || memcmp(p.blobs, q.blobs, p.n_blobs * sizeof(p.blobs[0])) == 0);
-}
-
-/* (G3) A purge that a server began can arrive through the limited node first.  Removing it would cancel it. */
-static enum fail check_purge(struct amending *a, const struct record *r, const struct record *known,
-			     struct failure *why)
-{
-	const struct stamp origin = record_origin(r);
-
-	if (known)
-		return purges_same_mail(a, r, known) ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "it changes a purge");
-	if (!stamp_is_seen(&a->was->seen, origin) && a->by->awaits_server(a->by->ctx, origin.lane))
-		return fail_with(why, FAIL_LATER,
-				 "it has a purge, which is accepted only from the server that began it");
-	a->report.purges++;
-	return home_put_record(a->next, a->source, PURGES_TABLE, r->name, NULL, NULL, a->change, why);
-}
-
-/* The purge level makes nodes erase history, so only servers set it (G3). */
-static enum fail check_purge_level(struct amending *a, struct failure *why)
-{
-	const struct home_line *is = home_line(a->next, "setting", PURGE_LEVEL_KEY);
-	const struct view was = home_setting(a->was, PURGE_LEVEL_KEY);
-
-	if (view_equal(was, home_setting(a->next, PURGE_LEVEL_KEY)))
-		return FAIL_NONE;
-	if (is && !stamp_is_seen(&a->was->seen, is->stamp) && a->by->awaits_server(a->by->ctx, is->stamp.lane))
-		return fail_with(why, FAIL_LATER,
-				 "it has a purge, which is accepted only from the server that began it");
-	a->report.purges++;
-	home_set_line(a->next, "setting", PURGE_LEVEL_KEY, was.len > 0 ? was : VIEW_NONE, a->stamp);
-	return FAIL_NONE;
-}
-
-static enum fail check_purges(struct amending *a, struct failure *why)
-{
-	struct table_records was = { 0 }, is = { 0 };
-	enum fail f = home_read_table(a->was, a->source, PURGES_TABLE, &was, why);
-
-	if (f == FAIL_NONE)
-		f = home_read_table(a->next, a->source, PURGES_TABLE, &is, why);
-	for (size_t i = 0; i < was.n && f == FAIL_NONE; i++)
-		note_purged(a, was.at[i]);
-	for (size_t i = 0; i < is.n && f == FAIL_NONE; i++) {
-		if (a->is_trusted)
-			note_purged(a, is.at[i]);
-		else
-			f = check_purge(a, is.at[i], amending_find_record(&was, is.at[i]->name), why);
-	}
-	table_records_finish(&is);
-	table_records_finish(&was);
-	return f;
-}
-
-/* The whole. ------------------------------------------------------------------------------------------------------- */
 
 static void write_commit(struct amending *a, const struct oid *parent)
 {
@@ -135,6 +58,8 @@ static void write_commit(struct amending *a, const struct oid *parent)
 			   a->report.retained, a->report.dropped.n, a->report.purges, a->report.purges == 1 ? "" : "s");
 	if (a->report.returned > 0)
 		buf_printf(&subject, ", %u returned", a->report.returned);
+	if (a->report.purged > 0)
+		buf_printf(&subject, ", %u purged", a->report.purged);
 	if (a->report.undone > 0)
 		buf_printf(&subject, ", %u undone", a->report.undone);
 	if (a->report.seal_changes > 0)
@@ -166,9 +91,10 @@ static enum fail find_suspects(struct amending *a, struct home *is, struct failu
 	return f;
 }
 
-static bool has_suspects(const struct amending *a)
+static bool has_suspects(const struct amending *a, const struct home *is)
 {
-	return a->may_lack[0] || a->may_lack[1] || a->lacks_queued[0] || a->lacks_queued[1];
+	return a->may_lack[0] || a->may_lack[1] || a->lacks_queued[0] || a->lacks_queued[1] ||
+	       (is != a->was && is != a->by->theirs && amending_purges_differ(a));
 }
 
 static enum fail keep_mail(struct amending *a, struct failure *why)
@@ -190,14 +116,14 @@ static enum fail keep_mail(struct amending *a, struct failure *why)
 	return f;
 }
 
-static enum fail amend(struct amending *a, struct failure *why)
+static enum fail amend(struct amending *a, const struct home *is, struct failure *why)
 {
-	enum fail f = check_purges(a, why);
+	enum fail f = amending_check_purges(a, why);
 
 	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
-		f = check_purge_level(a, why);
-	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
 		f = amending_keep_seal(a, why);
+	if (f == FAIL_NONE && !a->all_purged)
+		f = amending_drop_missed_purges(a, is, why);
 	if (f == FAIL_NONE && a->by->unproven)
 		f = amending_drop_unproven(a, why);
 	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
@@ -222,9 +148,9 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 	a->next = home_copy(is);
 	(void)home_advance(a->next, by->lane, &by->run);
 	a->stamp = (struct stamp){ a->next->clock, by->lane };
-	f = amend(a, why);
+	f = amend(a, is, why);
 	is_amended = by->unproven || a->report.retained > 0 || a->report.returned > 0 || a->report.purges > 0 ||
-		     a->report.seal_changes > 0 || a->report.undone > 0;
+		     a->report.seal_changes > 0 || a->report.undone > 0 || a->report.purged > 0;
 	if (f == FAIL_NONE && is_amended)
 		f = home_write(a->next, a->change, why);
 	if (f == FAIL_NONE && is_amended) /* history must not name unproven bodies either */
@@ -264,7 +190,7 @@ enum fail home_retain_untraced(struct home *was, struct home *is, const struct s
 	const enum fail f = find_suspects(&a, is, why);
 
 	*amended = NULL;
-	return f == FAIL_NONE && has_suspects(&a) ? make_amendment(&a, is, amended, report, why) : f;
+	return f == FAIL_NONE && has_suspects(&a, is) ? make_amendment(&a, is, amended, report, why) : f;
 }
 
 enum fail home_contradicts(struct home *was, struct home *is, struct source *s, const struct change *c,

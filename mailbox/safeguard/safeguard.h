@@ -28,6 +28,11 @@
  * (G8) Mail that it has deleted or moved to Trash since then returns to its mailbox.  It activates or edits no filter,
  *      and shares no mailbox; these changes have no date, so earlier ones are undone too.
  *
+ * For any peer again:
+ *
+ * (G9) A purged message does not come back from a side that has not seen the purge, wherever that side has moved or
+ *      copied it.  It stays only if the side that knows of the purge has it too, since somebody has restored it there.
+ *
  * An amendment is a change of the node's own on top of that state, so the peer converges with it. */
 #ifndef MAILBOX_SAFEGUARD_SAFEGUARD_H
 #define MAILBOX_SAFEGUARD_SAFEGUARD_H
@@ -76,6 +81,7 @@ struct safeguard_report {
 	unsigned returned;      /* messages that are back in their mailboxes (G6) or in the queue (G7) */
 	unsigned bodiless;      /* doubtful messages of the peer that were left out, since their bodies are not here */
 	unsigned purges;        /* (G3) */
+	unsigned purged;        /* messages (G9) */
 	unsigned seal_changes;  /* records (G5) */
 	unsigned undone;        /* messages and settings (G8) */
 	struct orphans dropped; /* (G4); its names live as long as `is` */
@@ -91,7 +97,7 @@ void safeguard_report_finish(struct safeguard_report *r);
  * makes such a state.  Also fails as the source does. */
 enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
 			 struct home **amended, struct change *c, struct safeguard_report *report, struct failure *why);
-/* The same with (G6) and (G7) alone.  Costs what `is` has changed or removed, unless it lacks a message. */
+/* The same with (G6), (G7) and (G9) alone.  Costs what `is` has changed or removed, unless it lacks a message. */
 enum fail home_retain_untraced(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
 			       struct home **amended, struct change *c, struct safeguard_report *report,
 			       struct failure *why);

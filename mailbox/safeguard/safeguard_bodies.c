@@ -1,7 +1,7 @@
-/* mailbox/safeguard/safeguard_bodies.c - drops the messages whose bodies a limited node may not name: (G4) of
+/* mailbox/safeguard/safeguard_bodies.c - drops the messages whose bodies a state may not name: (G4) and (G9) of
  * safeguard.h.
  *
- * An honest thin node gets here by moving or copying a message that the servers have forgotten, or that they store in
+ * An honest thin node breaks (G4) by moving or copying a message that the servers have forgotten, or that they store in
  * another form by now.  In the second case the message stays, in the servers' form. */
 #include "mailbox/safeguard/safeguard_state.h"
 
@@ -9,14 +9,17 @@
 
 struct dropping {
 	struct amending *a;
+	const struct oid_set *purged; /* the messages to drop; NULL: the unproven ones */
 	struct containers known_containers;
-	struct held_messages known; /* all messages of the old state, sorted */
+	struct held_messages known; /* all messages of the state that is believed, sorted */
 	struct deleted_mailboxes *deleted;
 	struct view shown_in; /* the name of the current mailbox, unless it is deleted */
 };
 
-static bool is_unproven(const struct dropping *d, const struct message *m)
+static bool is_forbidden(const struct dropping *d, const struct message *m)
 {
+	if (d->purged)
+		return oid_set_find(d->purged, &m->blob) && !held_messages_find(&d->known, &m->blob);
 	return oid_set_find(d->a->by->unproven, message_stored(m)) != NULL;
 }
 
@@ -24,14 +27,18 @@ static void note_dropped(struct dropping *d, const struct message *m)
 {
 	struct orphans *all = &d->a->report.dropped;
 
-	if (d->a->all_purged || oid_set_find(&d->a->purged, &m->blob))
+	if (!d->purged && (d->a->all_purged || oid_set_find(&d->a->purged, &m->blob)))
 		return; /* it is not lost, and no other node need be asked for it */
 	verdicts_add(&d->a->report.verdicts, (struct message_verdict){ .outcome = VERDICT_DROPPED,
-								       .rule = RULE_NO_BODY,
+								       .rule = d->purged ? RULE_PURGED : RULE_NO_BODY,
 								       .mailbox = d->shown_in,
 								       .uid = m->uid,
 								       .guid = m->guid,
 								       .origin = m->origin });
+	if (d->purged) {
+		d->a->report.purged++;
+		return;
+	}
 	if ((all->n & (all->n - 1)) == 0)
 		all->at = mem_grow(all->at, all->n ? 2 * all->n : 1, sizeof(all->at[0]));
 	all->at[all->n++] = (struct orphan){ m->blob, *message_stored(m), m->deleted.clock ? VIEW_NONE : d->shown_in,
@@ -73,7 +80,7 @@ static enum fail drop_from_tree(struct dropping *d, struct mailbox *m, const str
 	for (size_t i = 0; i < all->n; i++) {
 		struct message message = all->at[i].message;
 
-		if (message.uid == 0 || (message.deleted.clock != 0) != deleted || !is_unproven(d, &message))
+		if (message.uid == 0 || (message.deleted.clock != 0) != deleted || !is_forbidden(d, &message))
 			continue;
 		if (adopt_known_form(d, &message)) {
 			edits[n++] = amending_edit(a, &message);
@@ -103,7 +110,7 @@ static enum fail drop_pending(struct dropping *d, struct mailbox *m, struct fail
 		struct message message;
 
 		pending_message(&all->at[i], &message);
-		if (!is_unproven(d, &message) || adopt_known_form(d, &message))
+		if (!is_forbidden(d, &message) || adopt_known_form(d, &message))
 			pending_put(left, &message.guid, amending_edit(d->a, &message).name, message_stored(&message));
 	}
 	if (left->n < all->n)
@@ -160,10 +167,10 @@ static enum fail drop_from_container(struct dropping *d, const struct container 
 	return f;
 }
 
-static enum fail list_known(struct dropping *d, struct failure *why)
+static enum fail list_known(struct dropping *d, struct home *believed, struct failure *why)
 {
 	struct held_messages all[2] = { 0 };
-	enum fail f = containers_list(d->a->was, NULL, d->a->source, &d->known_containers, why);
+	enum fail f = containers_list(believed, NULL, d->a->source, &d->known_containers, why);
 
 	for (size_t i = 0; i < d->known_containers.n && f == FAIL_NONE; i++)
 		f = containers_compare((const struct container *const[2]){ &d->known_containers.at[i], NULL },
@@ -173,14 +180,15 @@ static enum fail list_known(struct dropping *d, struct failure *why)
 	return f;
 }
 
-enum fail amending_drop_unproven(struct amending *a, struct failure *why)
+static enum fail drop_forbidden(struct amending *a, struct home *believed, const struct oid_set *purged,
+				struct failure *why)
 {
-	struct dropping d = { .a = a };
+	struct dropping d = { .a = a, .purged = purged };
 	struct containers changed = { 0 };
-	enum fail f = list_known(&d, why);
+	enum fail f = list_known(&d, believed, why);
 
 	if (f == FAIL_NONE)
-		f = containers_list(a->next, a->was, a->source, &changed, why);
+		f = containers_list(a->next, believed, a->source, &changed, why);
 	if (f == FAIL_NONE)
 		f = home_deleted(a->next, a->source, &d.deleted, why);
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE; i++)
@@ -192,4 +200,14 @@ enum fail amending_drop_unproven(struct amending *a, struct failure *why)
 	containers_finish(&d.known_containers);
 	mem_free(d.known.at);
 	return f;
+}
+
+enum fail amending_drop_unproven(struct amending *a, struct failure *why)
+{
+	return drop_forbidden(a, a->was, NULL, why);
+}
+
+enum fail amending_drop_purged(struct amending *a, struct home *side, const struct oid_set *purged, struct failure *why)
+{
+	return drop_forbidden(a, side, purged, why);
 }

@@ -24,9 +24,9 @@ struct amending {
 	struct source *source;
 	struct change *change;
 	struct arena arena;
-	struct oid_set purged; /* messages that a purge in `was` lists */
+	struct oid_set purged; /* messages that an open purge lists, or one that a side has missed */
 	bool all_purged;
-	bool is_trusted;      /* only (G6) and (G7) apply */
+	bool is_trusted;      /* only (G6), (G7) and (G9) apply */
 	bool may_lack[2];     /* (G6) must examine `was`, and the peer's state */
 	bool lacks_queued[2]; /* so must (G7) */
 	struct lanes forked;  /* whose stamps (G6) has proved to be used twice */
@@ -72,6 +72,15 @@ enum fail amending_make_pending(struct amending *a, const struct home *side, str
 				const struct held_message *lacked, size_t n, struct failure *why);
 /* (G8) Does nothing unless the user has left: safeguard_leaver.c */
 enum fail amending_undo_for_leaver(struct amending *a, struct failure *why);
+/* (G3) Also sets `purged` and `all_purged`: safeguard_purges.c */
+enum fail amending_check_purges(struct amending *a, struct failure *why);
+/* (G9) Applies the purges of each side to what the new state, a copy of `is`, has from the other: safeguard_purges.c */
+enum fail amending_drop_missed_purges(struct amending *a, const struct home *is, struct failure *why);
+/* False if neither side can have missed a purge of the other.  Reads nothing. */
+bool amending_purges_differ(const struct amending *a);
+/* Drops the messages in `purged`, unless `side` has got them again since: safeguard_bodies.c */
+enum fail amending_drop_purged(struct amending *a, struct home *side, const struct oid_set *purged,
+			       struct failure *why);
 /* (G4): safeguard_bodies.c */
 enum fail amending_drop_unproven(struct amending *a, struct failure *why);
 /* (G5): safeguard_seal.c */

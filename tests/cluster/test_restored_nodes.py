@@ -81,6 +81,34 @@ class ForgottenPurge(unittest.TestCase):
         south.do("MOVE", str(south.uid_of("secret")), "Archive")
         self.assert_is_erased_again(north, south)
 
+    def test_a_message_that_is_moved_and_copied_there_goes_after_the_record(self):
+        north, south = self.purge_and_roll_back([])
+        south.do("COPY", str(south.uid_of("secret")), "Trash")
+        south.do("MOVE", str(south.uid_of("secret")), "Archive")
+        self.assert_is_erased_again(north, south)
+
+    def test_a_message_that_a_restored_laptop_copies_and_expunges_goes_too(self):
+        north, laptop = self.purge_and_roll_back([ADA])
+        uid = str(laptop.uid_of("secret"))
+        laptop.do("COPY", uid, "Trash")
+        laptop.do("STORE", uid, "+FLAGS", r"(\Deleted)")
+        laptop.do("EXPUNGE", uid)
+        self.assert_is_erased_again(north, laptop)
+
+    def test_a_message_that_was_put_back_on_purpose_stays(self):
+        north, south = self.purge_and_roll_back([])
+        with south.reading() as client:
+            client.select("INBOX")
+            text = client.uid("FETCH", str(south.uid_of("secret")), "(BODY.PEEK[])")[1][0][1]
+        with north.reading() as client:
+            self.assertEqual(client.append("INBOX", None, None, text)[0], "OK")
+        south.do("STORE", "1:*", "+FLAGS", r"(\Seen)")
+        self.cluster.heal_now(north, south)
+        self.cluster.settle(messages=2)
+        until("south has erased its history", lambda: "purge-repeated" in south.log())
+        for node in (north, south):
+            self.assertEqual(sorted(node.names().values()), ["kept", "secret"])
+
 
 class OnlyNode(unittest.TestCase):
     """A copy of the data directory is put in place of the original, and the floor of UIDs cannot protect it."""

@@ -1,4 +1,4 @@
-/* tests/sim/purged.c - runs replicate/erasure/purging.c and queue/outbound/late_mail.c on a simulated node (purged.h).
+/* tests/sim/purged.c - runs replicate/erasure/purging.h and queue/outbound/late_mail.c on a simulated node (purged.h).
  *
  * That code has its own thread, and waits for each change.  Here the simulation runs while it waits, so peers and
  * merges come between its steps.  The node crashes only between two steps, since the code borrows its store.  There is

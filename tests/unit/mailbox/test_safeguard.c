@@ -696,6 +696,19 @@ static void a_limited_node_cannot_set_the_purge_level(void **state)
 	assert_int_equal(home_purge_level(c->t->home).origin.clock, 0);
 }
 
+static void a_limited_node_cannot_list_mail_as_erased(void **state)
+{
+	struct checking *c = *state;
+	struct oid id = object_id(OBJECT_BLOB, VIEW("two"));
+	const struct purge forged = { .name = VIEW("a-purge"), .origin = { 1000, 0 }, .blobs = &id, .n_blobs = 1 };
+
+	run(c, purge_erased_op(&forged), false);
+	assert_int_equal(check(c), FAIL_NONE);
+	assert_int_equal(c->report.purges, 1);
+	assert_int_equal(c->report.purged, 0);
+	assert_false(home_table_id(c->t->home, ERASED_TABLE, &id));
+}
+
 static void mail_from_before_a_missed_purge_is_not_retained(void **state)
 {
 	struct checking *c = *state;
@@ -866,6 +879,7 @@ int main(void)
 		CLAIM(queued_mail_of_a_sealed_user_returns_as_transient),
 		CLAIM(an_entry_that_both_sides_have_voids_the_proof_by_counters),
 		CLAIM(a_limited_node_cannot_set_the_purge_level),
+		CLAIM(a_limited_node_cannot_list_mail_as_erased),
 		CLAIM(mail_from_before_a_missed_purge_is_not_retained),
 		CLAIM(a_real_successor_contradicts_nothing),
 		CLAIM(a_full_member_may_remove_mail_with_any_trace),
