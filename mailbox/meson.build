@@ -14,7 +14,7 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'd
   'users/room_policy.h', 'users/senders.h', 'users/suspension.h', 'users/user_names.h', 'users/web_login.h', 'voucher.h',
   'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/groups.h', 'users/sent_policy.h',
   'webhook_address.h', 'change_source.h', 'collection.h', 'newest.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h',
-  'vanished.h']
+  'past_uids.h', 'vanished.h']
 
 mailbox = static_library('mailbox',
   'account_ref.c',
@@ -62,6 +62,7 @@ mailbox = static_library('mailbox',
   'op_sorted.c',
   'op_store.c',
   'parts.c',
+  'past_uids.c',
   'pending.c',
   'presence.c',
   'projection.c',

@@ -3,10 +3,15 @@
 
 #include <stdio.h>
 
+#include "lib/base/array.h"
+#include "mailbox/past_uids.h"
 #include "mailbox/state.h"
+#include "mailbox/uid_ranges.h"
 #include "mailbox/vanished.h"
 
 #include "lib/base/banned.h"
+
+#define LAG_CHANGES 6u /* that a lagging client sees before it stores the HIGHESTMODSEQ again */
 
 struct box *box_of(struct world *w, const struct mailbox_info *info)
 {
@@ -211,8 +216,99 @@ static void check_vanished(struct world *w, struct mailbox *m, const struct show
 	}
 }
 
+static void learn_uids(struct lagging *client, const struct shown *shown)
+{
+	for (size_t i = 0; i < shown->n; i++) {
+		ARRAY_RESERVE(client->uids, client->n, client->capacity, 16);
+		client->uids[client->n++] = (struct uid_range){ shown->at[i].uid, shown->at[i].uid };
+	}
+	client->n = uid_ranges_normalize(client->uids, client->n);
+}
+
+/* A history that lacks every fourth commit. */
+struct holed_history {
+	struct source source; /* first: it is cast back */
+	struct source *whole;
+};
+
+static enum fail read_holed(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
+			    struct failure *why)
+{
+	struct source *whole = ((struct holed_history *)s)->whole;
+	const enum fail f = whole->read(whole, id, type, out, why);
+
+	if (f == FAIL_NONE && *type == OBJECT_COMMIT && id->at[0] % 4 == 0)
+		return fail_with(why, FAIL_NOTFOUND, "history is truncated");
+	return f;
+}
+
+/* Checks that `past` has each UID that the client knows and `is` lacks, and none that never existed. */
+static void check_past_set(struct world *w, struct mailbox *m, const struct past_uid_set *past,
+			   const struct lagging *client, const struct shown *is)
+{
+	const struct box *b = box_of(w, mailbox_info(m));
+
+	for (unsigned i = 0; i < client->n; i++)
+		for (uint32_t uid = client->uids[i].first; uid <= client->uids[i].last; uid++)
+			if (uid <= past->complete_to && !find_shown(is, uid) &&
+			    !uid_ranges_have(past->at, past->n, uid))
+				BREAK(w, "history lacks UID %u of %.*s", uid, VIEW_FMT(mailbox_info(m)->name));
+	for (unsigned i = 0; i < past->n; i++)
+		for (uint32_t uid = past->at[i].first; uid <= past->at[i].last; uid++)
+			if (uid >= b->n_names || guid_is_none(&b->names[uid].guid))
+				BREAK(w, "history invents UID %u of %.*s", uid, VIEW_FMT(mailbox_info(m)->name));
+}
+
+/* Returns the UID up to which the history in `s` is complete, or 0. */
+static uint32_t check_search(struct world *w, struct source *s, const struct home *h, struct mailbox *m,
+			     const struct lagging *client, const struct shown *is)
+{
+	struct past_uids *search = past_uids_create(home_commit(h), m, client->modseq);
+	struct past_uid_set past = {};
+
+	if (past_uids_find(search, s, &past, nullptr) == FAIL_NONE)
+		check_past_set(w, m, &past, client, is);
+	past_uids_destroy(&search);
+	return past.complete_to;
+}
+
+/* Checks what the history of `h` tells a client for which names do not suffice. */
+static void check_past_uids(struct world *w, const struct home *h, struct mailbox *m, const struct lagging *client,
+			    const struct shown *is)
+{
+	struct holed_history holed = { { .read = read_holed }, &w->memory.source };
+
+	if (client->n == 0 || client->modseq >= mailbox_info(m)->deleted_mail.since || !home_knows(h, client->modseq))
+		return;
+	if (check_search(w, &w->memory.source, h, m, client, is) != UID_LAST)
+		BREAK(w, "the history of %.*s is not used", VIEW_FMT(mailbox_info(m)->name));
+	check_search(w, &holed.source, h, m, client, is);
+}
+
+/* The same for a client that knows the state `was` and nothing later. */
+static void check_past_uids_since(struct world *w, const struct home *h, struct mailbox *m, const struct shown *was,
+				  const struct shown *is)
+{
+	struct lagging client = { .modseq = was->modseq };
+
+	learn_uids(&client, was);
+	check_past_uids(w, h, m, &client, is);
+	mem_free(client.uids);
+}
+
+static void show_lagging(struct world *w, const struct home *h, struct mailbox *m, struct lagging *client,
+			 const struct shown *is)
+{
+	if (client->changes++ % LAG_CHANGES == 0) {
+		check_past_uids(w, h, m, client, is);
+		client->modseq = is->modseq;
+		client->n = 0;
+	}
+	learn_uids(client, is);
+}
+
 /* A client of node `i` reads a mailbox: checks P1, P2 and P5 for clients that stay on one node. */
-static void show_mailbox(struct world *w, unsigned i, struct mailbox *m)
+static void show_mailbox(struct world *w, unsigned i, const struct home *h, struct mailbox *m)
 {
 	const struct mailbox_info *info = mailbox_info(m);
 	struct box *b = box_of(w, info);
@@ -245,6 +341,10 @@ static void show_mailbox(struct world *w, unsigned i, struct mailbox *m)
 	check_counts(w, info, &counts);
 	check_deleted(w, m);
 	check_vanished(w, m, was, &is);
+	if (is.modseq != was->modseq) {
+		check_past_uids_since(w, h, m, was, &is);
+		show_lagging(w, h, m, &b->lagging[i], &is);
+	}
 	mem_free(was->at);
 	*was = is;
 }
@@ -276,8 +376,10 @@ void wander(struct world *w, unsigned i)
 				BREAK(w, "P5: a wandering client missed a change of UID %u", msg.uid);
 			is.at[is.n++] = (struct seen_message){ msg.uid, flags_of(&msg) };
 		}
-		if (known)
+		if (known) {
 			check_vanished(w, m, cache, &is);
+			check_past_uids_since(w, h, m, cache, &is);
+		}
 		mem_free(cache->at);
 		*cache = is;
 	}
@@ -291,7 +393,7 @@ void show(struct world *w, unsigned i, struct home *next)
 		struct mailbox *m = NULL;
 
 		if (home_mailbox(next, &w->memory.source, k, &m, NULL) == FAIL_NONE)
-			show_mailbox(w, i, m);
+			show_mailbox(w, i, next, m);
 		else
 			BREAK(w, "a mailbox cannot be read");
 	}

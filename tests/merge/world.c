@@ -724,6 +724,8 @@ static void finish(struct world *w)
 		mem_free(w->boxes[i].names);
 		for (unsigned k = 0; k <= WORLD_NODES; k++)
 			mem_free(w->boxes[i].shown[k].at);
+		for (unsigned k = 0; k < WORLD_NODES; k++)
+			mem_free(w->boxes[i].lagging[k].uids);
 	}
 	mem_free(w->made.at);
 	mem_free(w->again.at);

@@ -25,6 +25,14 @@ struct shown {
 	size_t n;
 };
 
+/* A client that keeps learning UIDs, but seldom stores the HIGHESTMODSEQ. */
+struct lagging {
+	uint64_t modseq;
+	unsigned changes; /* of the mailbox that it has seen */
+	struct uid_range *uids;
+	unsigned n, capacity;
+};
+
 struct box { /* a mailbox that some node has had */
 	struct guid id;
 	bool deleted; /* by some node */
@@ -35,6 +43,7 @@ struct box { /* a mailbox that some node has had */
 	} *names;
 	size_t n_names;
 	struct shown shown[WORLD_NODES + 1]; /* per node; last: the roaming client's cache */
+	struct lagging lagging[WORLD_NODES];
 };
 
 struct instance { /* a message added to a mailbox by one change */
