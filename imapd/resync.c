@@ -75,6 +75,7 @@ void resync_finish(struct resync *r)
 	ranges_finish(&r->vanished);
 	ranges_finish(&r->nameless);
 	ranges_finish(&r->names);
+	past_uids_destroy(&r->history);
 }
 
 /* Matching. -------------------------------------------------------------------------------------------------------- */
@@ -130,22 +131,56 @@ enum fail resync_match(struct resync *r, struct imap_session *s, const struct im
 
 /* What vanished. --------------------------------------------------------------------------------------------------- */
 
-/* Does the range begin and end as one of a client that knows our UIDs alone: at one of them, or next to it?
- * FAIL_NOTFOUND: it does not, and *end is the end that is not ours. */
-static enum fail has_our_ends(struct imap_session *s, struct uid_range range, uint32_t *end, struct failure *why)
+/* Finds where names may be lacking.  If the client asks about such UIDs, searches history for those that existed.
+ * FAIL_NOTFOUND: done. */
+static enum fail search_history(struct resync *r, struct imap_session *s, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
+	enum fail fail;
+
+	if (!r->history) {
+		r->named = (struct uid_range){ 1, 0 };
+		if (!r->covered || r->n == 0)
+			return fail_with(why, FAIL_NOTFOUND, "history cannot help");
+		fail = vanished_range_with_tombstones(s->shown.state, source, r->since, &r->named, why);
+		if (fail != FAIL_NONE)
+			return fail;
+		if (r->named.first <= r->asked[0].first && r->asked[r->n - 1].last <= r->named.last)
+			return fail_with(why, FAIL_NOTFOUND, "names suffice");
+		r->history = past_uids_create(home_commit(s->news.home), s->shown.state, r->since);
+	}
+	fail = past_uids_find(r->history, source, &r->past, why);
+	if (fail == FAIL_AGAIN)
+		return fail;
+	if (fail != FAIL_NONE)
+		past_uids_destroy(&r->history);
+	return fail_with(why, FAIL_NOTFOUND, "no more history");
+}
+
+/* FAIL_NOTFOUND unless the UID is that of a message, a name, or a message in history. */
+static enum fail find_trace(const struct resync *r, struct imap_session *s, uint32_t uid, struct failure *why)
+{
+	if (uid_ranges_have(r->past.at, r->past.n, uid))
+		return FAIL_NONE;
+	return vanished_find_trace(s->shown.state, s->host->source(s->host), uid, why);
+}
+
+/* Does the range begin and end as one of a client that knows our UIDs alone: at one of them, or next to it?
+ * FAIL_NOTFOUND: it does not, and *end is the end that is not ours. */
+static enum fail has_our_ends(const struct resync *r, struct imap_session *s, struct uid_range range, uint32_t *end,
+			      struct failure *why)
+{
 	struct mailbox *m = s->shown.state;
-	enum fail fail = range.first == 1 ? FAIL_NONE : vanished_find_trace(m, source, range.first, why);
+	enum fail fail = range.first == 1 ? FAIL_NONE : find_trace(r, s, range.first, why);
 
 	*end = range.first;
 	if (fail == FAIL_NOTFOUND)
-		fail = vanished_find_trace(m, source, range.first - 1, why);
+		fail = find_trace(r, s, range.first - 1, why);
 	if (fail != FAIL_NONE || range.last + 1 == mailbox_info(m)->uidnext)
 		return fail;
 	*end = range.last;
-	fail = vanished_find_trace(m, source, range.last, why);
-	return fail == FAIL_NOTFOUND ? vanished_find_trace(m, source, range.last + 1, why) : fail;
+	fail = find_trace(r, s, range.last, why);
+	return fail == FAIL_NOTFOUND ? find_trace(r, s, range.last + 1, why) : fail;
 }
 
 /* Finds out whether the client lists a UID from elsewhere.  FAIL_NOTFOUND: done; FAIL_NONE: time is up. */
@@ -157,7 +192,7 @@ static enum fail look_for_foreign(struct resync *r, struct imap_session *s, stru
 
 		if (++r->rounds % LOOK_RARELY == 0 && session_is_late(s))
 			return FAIL_NONE;
-		fail = has_our_ends(s, r->asked[r->at], &end, why);
+		fail = has_our_ends(r, s, r->asked[r->at], &end, why);
 		if (fail == FAIL_NOTFOUND)
 			r->foreign = end;
 		if (fail != FAIL_NONE)
@@ -166,17 +201,28 @@ static enum fail look_for_foreign(struct resync *r, struct imap_session *s, stru
 	return fail_with(why, FAIL_NOTFOUND, "no UID from elsewhere");
 }
 
+/* Up to the UID `ours`, and as far as history is complete, the client can know only what history has. */
+static void leave_out_never_shown(struct resync *r, uint32_t ours)
+{
+	const uint32_t last = ours < r->past.complete_to ? ours : r->past.complete_to;
+	struct ranges never = { 0 }, left = { 0 };
+
+	ranges_minus(&never, &(struct uid_range){ 1, last }, last > 0, r->past.at, r->past.n);
+	ranges_minus(&left, r->nameless.at, r->nameless.n, never.at, never.n);
+	ranges_finish(&never);
+	ranges_finish(&r->nameless);
+	r->nameless = left;
+}
+
 /* Finds what is asked and cannot be answered by names.  FAIL_NOTFOUND: done. */
 static enum fail find_nameless(struct resync *r, struct imap_session *s, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
-	struct uid_range named = { 1, 0 };
+	struct uid_range named = r->named;
 	uint32_t ours = UID_LAST;
 	enum fail fail = FAIL_NONE;
 
-	if (r->covered)
-		fail = vanished_range_with_tombstones(s->shown.state, source, r->since, &named, why);
-	if (fail == FAIL_NONE && r->foreign)
+	if (r->foreign)
 		fail = vanished_uid_assigned_by(s->shown.state, source, r->since, &ours, why);
 	if (fail != FAIL_NONE)
 		return fail;
@@ -186,6 +232,8 @@ static enum fail find_nameless(struct resync *r, struct imap_session *s, struct 
 		named.last = ours;
 	r->has_names = named.first <= named.last;
 	ranges_minus(&r->nameless, r->asked, r->n, &named, r->has_names);
+	if (r->history)
+		leave_out_never_shown(r, ours);
 	return fail_with(why, FAIL_NOTFOUND, "no more ranges");
 }
 
@@ -324,8 +372,8 @@ static enum fail leave_out_never_given(struct resync *r, struct imap_session *s,
 static enum run gather(struct resync *r, struct imap_session *s)
 {
 	static enum fail (*const stages[RESYNC_GATHERED])(struct resync *, struct imap_session *, struct failure *) = {
-		[RESYNC_FOREIGN] = look_for_foreign, [RESYNC_NAMELESS] = find_nameless, [RESYNC_GAPS] = look_through,
-		[RESYNC_LANES] = leave_out_never_given, [RESYNC_NAMES] = look_through_names,
+		[RESYNC_HISTORY] = search_history, [RESYNC_FOREIGN] = look_for_foreign, [RESYNC_NAMELESS] = find_nameless,
+		[RESYNC_GAPS] = look_through, [RESYNC_LANES] = leave_out_never_given, [RESYNC_NAMES] = look_through_names,
 	};
 
 	for (; r->stage < RESYNC_GATHERED; r->stage++, r->at = 0) {

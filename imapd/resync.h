@@ -7,13 +7,17 @@
  *
  * What vanished since a state has left its name, as long as deleted mail is kept (mailbox.h, deleted_mail).  Only where
  * names may be lacking (mailbox/vanished.h), or the client may know UIDs from elsewhere, is it told of all that it asks
- * of and the mailbox does not have: those gaps can span millions of UIDs, and clients go through them one by one. */
+ * of and the mailbox does not have: those gaps can span millions of UIDs, and clients go through them one by one.
+ * So where names are lacking, the account's history is searched first for the UIDs that existed (mailbox/past_uids.h). */
 #ifndef IMAPD_RESYNC_H
 #define IMAPD_RESYNC_H
 
 #include "imapd/session.h"
+#include "mailbox/past_uids.h"
 
-enum resync_stage { RESYNC_FOREIGN, RESYNC_NAMELESS, RESYNC_GAPS, RESYNC_LANES, RESYNC_NAMES, RESYNC_GATHERED };
+enum resync_stage {
+	RESYNC_HISTORY, RESYNC_FOREIGN, RESYNC_NAMELESS, RESYNC_GAPS, RESYNC_LANES, RESYNC_NAMES, RESYNC_GATHERED
+};
 
 struct resync {
 	uint64_t since;
@@ -23,6 +27,9 @@ struct resync {
 	unsigned n;
 	uint32_t above; /* up to this UID nothing has vanished */
 	enum resync_stage stage;
+	struct uid_range named;    /* where each UID that vanished has left its name */
+	struct past_uids *history; /* NULL: it is not needed, or does not reach back to `since` */
+	struct past_uid_set past;  /* what it has found */
 	uint32_t foreign;       /* the least UID that it lists and of which there is no trace here; 0: none */
 	struct ranges nameless; /* of `asked`: where a UID may have vanished without leaving its name */
 	bool has_names;         /* that is not so of all UIDs */

@@ -2,8 +2,8 @@
 
 import unittest
 
-from case import message
-from nodes import Cluster, Member
+from case import ADA, message
+from nodes import Cluster, Member, until
 from support.clock_offset import Later
 
 DAY_S = 86400
@@ -24,6 +24,10 @@ def spans(answer):
 
 def singles(*uids):
     return [(uid, uid) for uid in uids]
+
+
+def reported(told, uids):
+    return {uid for uid in uids if any(first <= uid <= last for first, last in told)}
 
 
 class Vanished(unittest.TestCase):
@@ -67,16 +71,24 @@ class Vanished(unittest.TestCase):
         client.uid("FETCH", uids, f"(FLAGS) (CHANGEDSINCE {modseq} VANISHED)")
         return spans(client.untagged_responses.get("VANISHED", []))
 
-    def check_every_form(self, node, known, expected):
+    def ask_in_every_form(self, node, known):
+        """Returns what is reported as vanished, by the form of the request."""
         uidvalidity, modseq, uidnext = known
-        for uids in ("1:*", f"1:{uidnext - 1}", "1:4294967295", "1:2147483647"):
-            with self.subTest(uids):
-                self.assertEqual(self.vanished(node, uids, modseq), expected)
+        told = {uids: self.vanished(node, uids, modseq) for uids in ("1:*", f"1:{uidnext - 1}", "1:4294967295", "1:2147483647")}
         for uids in ("", f" 1:{uidnext - 1}"):
-            with self.subTest(f"SELECT{uids}"):
-                client = self.client(node)
-                client._simple_command("SELECT", "INBOX", f"(QRESYNC ({uidvalidity} {modseq}{uids}))")
-                self.assertEqual(spans(client.untagged_responses.get("VANISHED", [])), expected)
+            client = self.client(node)
+            client._simple_command("SELECT", "INBOX", f"(QRESYNC ({uidvalidity} {modseq}{uids}))")
+            told[f"SELECT{uids}"] = spans(client.untagged_responses.get("VANISHED", []))
+        return told
+
+    def check_every_form(self, node, known, expected):
+        for form, told in self.ask_in_every_form(node, known).items():
+            with self.subTest(form):
+                self.assertEqual(told, expected)
+
+    def check_few_are_reported(self, told, known_uids, lost):
+        self.assertEqual(reported(told, known_uids), lost)
+        self.assertLess(sum(last - first + 1 for first, last in told), 10_000)
 
     def test_only_deletions_are_reported(self):
         north, = self.enter("north")
@@ -112,11 +124,42 @@ class Vanished(unittest.TestCase):
         self.cluster.heal_now(north, south)
         self.cluster.settle(messages=11)
         lost_any = False
-        for node, ((_, modseq, _), names) in before.items():
+        for node, (known, names) in before.items():
             lost = set(names) - set(node.names())
             lost_any |= bool(lost)
-            told = self.vanished(node, "1:*", modseq)
-            self.assertEqual(lost, {uid for uid in names if any(first <= uid <= last for first, last in told)})
+            for form, told in self.ask_in_every_form(node, known).items():
+                with self.subTest(f"{node.name} {form}"):
+                    self.check_few_are_reported(told, names, lost)
         self.assertTrue(lost_any)
         known = self.known(north)
         self.check_every_form(north, known, singles(expunge(north, "old 2")))
+
+    def renumber(self):
+        """Returns the nodes, a HIGHESTMODSEQ from before their partition, and the UIDs that the merge took away."""
+        north, south = self.enter("north", "south")
+        with north.reading() as client:  # a session that stays open would delay a purge
+            modseq = int(client.status("INBOX", "(HIGHESTMODSEQ)")[1][0].split()[-1].rstrip(b")"))
+        self.cluster.cut(north, south)
+        north.deliver(message("at north"))
+        south.deliver(message("at south"))
+        learned = set(north.names()) | set(south.names())
+        self.cluster.heal_now(north, south)
+        self.cluster.settle(messages=11)
+        lost = learned - set(north.names())
+        self.assertTrue(lost)
+        return (north, south), modseq, lost
+
+    def test_a_renumbered_uid_that_is_newer_than_the_clients_modseq_is_reported(self):
+        nodes, modseq, lost = self.renumber()
+        for node in nodes:
+            self.check_few_are_reported(self.vanished(node, "1:*", modseq), lost | set(node.names()), lost)
+
+    def test_gaps_are_reported_where_history_is_truncated(self):
+        (north, _), modseq, lost = self.renumber()
+        purged = north.uid_of("old 2")
+        north.cli("purge", ADA, "INBOX", str(purged))
+        until("all nodes have purged", lambda: "purged-everywhere" in north.log())
+        findings = set(north.health())
+        absent = lost | {purged, north.uid_of("new 1") - 1}
+        self.assertEqual(reported(self.vanished(north, "1:*", modseq), absent), absent)
+        self.assertLessEqual(set(north.health()), findings)
