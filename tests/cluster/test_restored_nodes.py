@@ -10,6 +10,7 @@ from support import preload
 from support.clock_offset import Later
 from support.plaintext import node_files
 from support.rollback import roll_back, take_image
+from support.sealing import seal
 
 SECRET = "the code is 7f3a9c"
 DAY_S = 86400
@@ -35,12 +36,14 @@ def has_purge_record(node):
 class ForgottenPurge(unittest.TestCase):
     """The image of the second node is from before a purge that has ended."""
 
-    def purge_and_roll_back(self, grants, has_expired=True):
+    def purge_and_roll_back(self, grants, has_expired=True, is_sealed=False, servers=("north",)):
         later = self.enterContext(Later(waits=True))
-        self.cluster = self.enterContext(Cluster("north", make=lambda name: Member(name, serve_env=later.env)))
+        self.cluster = self.enterContext(Cluster(*servers, make=lambda name: Member(name, serve_env=later.env)))
         north, other = self.cluster.members[0], Member("south", serve_env=later.env)
         self.cluster.members.append(other)
         self.cluster.join(other, north, grants=grants)
+        if is_sealed:
+            seal(north)
         north.deliver(message("kept"), message("secret", f"{SECRET}\r\n"))
         self.cluster.settle(messages=2)
         take_image(other)
@@ -53,9 +56,10 @@ class ForgottenPurge(unittest.TestCase):
         self.cluster.settle(messages=1)
         self.assertNotIn("purge-repeated", north.log() + other.log())
         roll_back(other)
-        self.cluster.sever(north, other)
+        for server in self.cluster.members[:-1]:
+            self.cluster.sever(server, other)
         other.start()
-        self.assertTrue(has_secret(other))
+        self.assertEqual(has_secret(other), not is_sealed)
         return north, other
 
     def assert_is_erased_again(self, north, other):
@@ -94,6 +98,28 @@ class ForgottenPurge(unittest.TestCase):
         laptop.do("STORE", uid, "+FLAGS", r"(\Deleted)")
         laptop.do("EXPUNGE", uid)
         self.assert_is_erased_again(north, laptop)
+
+    def test_a_sealed_message_in_a_folder_that_is_deleted_there_goes_too(self):
+        north, south = self.purge_and_roll_back([], is_sealed=True)
+        with south.reading() as client:
+            client.create("Old")
+            client.uid("COPY", str(south.uid_of("secret")), "Old")
+            self.assertEqual(client.delete("Old")[0], "OK")
+        self.assertIn("Old", south.cli("undelete", ADA).stdout)
+        self.assert_is_erased_again(north, south)
+        for node in (north, south):
+            self.assertNotIn("Old", node.cli("undelete", ADA, check=False).stdout)
+
+    def test_a_third_server_and_a_crash_bring_nothing_back(self):
+        north, south = self.purge_and_roll_back([], servers=("north", "west"))
+        west = self.cluster.members[1]
+        south.do("MOVE", str(south.uid_of("secret")), "Archive")
+        self.cluster.heal_now(west, south)
+        until("south has heard of the purge", lambda: not south.names(mailbox="Archive"))
+        south.kill()
+        south.start()
+        self.assert_is_erased_again(north, south)
+        until("west has none of it", lambda: not has_secret(west), 60)
 
     def test_a_message_that_was_put_back_on_purpose_stays(self):
         north, south = self.purge_and_roll_back([])
