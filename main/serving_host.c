@@ -34,6 +34,7 @@
 #include "queue/outbound/label_keys.h"
 #include "queue/outbound/notice.h"
 #include "queue/outbound/sender.h"
+#include "replicate/cluster/abilities.h"
 #include "replicate/cluster/links.h"
 #include "replicate/erasure/sealing.h"
 #include "replicate/mover.h"
@@ -335,6 +336,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.take_back = host_take_back,
 		.part = host_part,
 		.stories = stories_create(),
+		.abilities = ability_table_create(),
 		.test_route = host_test_route,
 		.send_notice = host_send_notice,
 		.prepare_mail = host_prepare_mail,

@@ -57,6 +57,7 @@
 #include "node/urlauth.h"
 #include "node/worker_peers.h"
 #include "queue/outbound/sender.h"
+#include "replicate/cluster/abilities.h"
 #include "replicate/cluster/account_index.h"
 #include "replicate/cluster/guests.h"
 #include "replicate/cluster/links.h"
@@ -101,6 +102,7 @@ static void destroy_host(struct node *n)
 	account_index_destroy(&n->host->accounts);
 	scheduler_destroy(&n->host->scheduler);
 	stories_destroy(&n->host->stories);
+	ability_table_destroy(&n->host->abilities);
 	clock_trust_destroy(&n->host->trust);
 	facts_destroy(&n->facts);
 }

@@ -147,6 +147,7 @@ struct node_policy {
 	bool is_thin; /* it has the section `hold` */
 };
 
+struct ability_table;
 struct account_index;
 struct background_imports;
 struct bucket;
@@ -246,6 +247,7 @@ struct node_host {
 	struct remnants *remnants; /* replicate/erasure/remnants.h */
 	struct msgtrace *msgtrace; /* msgtrace/query.h */
 	struct groupware *groupware; /* groupware/groupware.h */
+	struct ability_table *abilities; /* replicate/cluster/abilities.h */
 	struct pass *pass; /* replicate/cluster/pass.h */
 	/* The other members, `room` at most; returns how many. */
 	unsigned (*peers)(struct node_host *h, struct peer_status *out, unsigned room);

@@ -1,10 +1,11 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mime', 'merge', 'replicate', 'msgtrace']
-public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'election.h', 'guests.h', 'host.h',
+public = ['abilities.h', 'account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'election.h', 'guests.h', 'host.h',
   'identity.h', 'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h',
   'reach.h', 'rescue.h', 'sealed_users.h', 'takeover.h', 'token.h', 'trace.h', 'unreceived.h', 'user_address.h', 'user_stats.h',
   'public_url.h', 'stranded.h', 'watch.h']
 
 cluster = static_library('cluster',
+  'abilities.c',
   'account_index.c',
   'addresses.c',
   'bans.c',

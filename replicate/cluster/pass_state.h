@@ -5,7 +5,7 @@
 #include "lib/base/resumable.h"
 #include "replicate/cluster/pass_node.h"
 
-#define PASS_SERVICES_MAX 16u
+#define PASS_SERVICES_MAX 24u
 #define PASS_OPEN_MS      15000 /* for a linked node to accept a call; ours */
 #define PASS_IDLE_MS      30000 /* after which the calling side closes an unused connection; ours */
 

@@ -1,0 +1,45 @@
+/* replicate/cluster/abilities.h - what each server can do on the Internet: accept mail, send mail, serve clients.
+ *
+ * A server behind a router may have none of these abilities, and needs none.  Each server finds out its own, and writes
+ * them into its record of the system account.  Every node keeps a copy of all of them in memory.
+ * All calls work on any thread, and none blocks. */
+#ifndef REPLICATE_CLUSTER_ABILITIES_H
+#define REPLICATE_CLUSTER_ABILITIES_H
+
+#include "mailbox/nodes.h"
+#include "mailbox/record.h"
+
+enum ability { ABILITY_UNKNOWN, ABILITY_YES, ABILITY_NO };
+
+struct abilities {
+	enum ability accepts; /* other mail servers reach its port 25 */
+	enum ability serves;  /* mail clients reach it from the Internet */
+	enum ability sends;   /* it reaches port 25 of other mail servers, from an address that they accept */
+};
+
+/* Returns "unknown", "yes" or "no", as in the record. */
+const char *ability_name(enum ability a);
+/* Parses a server's record of the table `.dns-nodes`.  A missing record or line is unknown. */
+struct abilities abilities_of_record(const struct record *r);
+
+/* The copy in memory.  A stopped node has none: with NULL, all abilities are unknown. */
+struct ability_table;
+
+struct ability_table *ability_table_create(void);
+void ability_table_destroy(struct ability_table **t);
+struct abilities ability_table_get(struct ability_table *t, const struct node_id *server);
+void ability_table_set(struct ability_table *t, const struct node_id *server, struct abilities a);
+
+/* What real mail has shown of this node's own abilities. */
+enum ability_evidence {
+	EVIDENCE_GREETED,      /* port 25 of another host has greeted this node directly */
+	EVIDENCE_PEER_REACHED, /* a peer has reached an MX host that this node had just failed to reach */
+	EVIDENCE_CONNECTED,    /* a public address that is no member's has connected to its SMTP port */
+	EVIDENCE_KINDS,
+};
+
+void ability_table_note(struct ability_table *t, enum ability_evidence kind, int64_t now_s);
+/* Returns when that was last noted since startup, in seconds since 1970; 0: never. */
+int64_t ability_table_noted_s(struct ability_table *t, enum ability_evidence kind);
+
+#endif
