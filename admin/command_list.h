@@ -52,6 +52,7 @@
 	NODE(bans_list) NODE(bans_add) NODE(bans_lift) \
 	NODE(cluster_invite) NODE(cluster_join) NODE(cluster_status) NODE(cluster_address) NODE(cluster_drain) \
 	NODE(cluster_rebalance) NODE(cluster_drill) NODE(cluster_leave) NODE(cluster_remove) \
+	NODE(site_move) NODE(site_status) \
 	LOCAL(import_cpanel) LOCAL(import_dovecot) NODE(import_maildir) NODE(import_mbox) NODE(import_eml) \
 	NODE(import_imap) NODE(import_ics) NODE(import_vcf) NODE(import_dav) \
 	NODE(import_start) NODE(import_list) NODE(import_cancel) \
@@ -237,6 +238,9 @@
 	OPTION(OPTION_HOLDERS, "--holders", "N|all", "how many servers hold each user of the domain", FIELD(holders)) \
 	OPTION(OPTION_MOVE_TO, "--to", "NODE,…", "the servers that are to hold the user, or all") \
 	OPTION(OPTION_CANCEL, "--cancel", NULL, "let the node hold users again") \
+	OPTION(OPTION_SITE_DRAIN, "--drain", NULL, "if this server has to stay, let it keep no mailboxes") \
+	OPTION(OPTION_SITE_SKIP, "--skip", "STEP", "go on without what that step waits for", FIELD(skip), .once = true) \
+	OPTION(OPTION_SITE_CANCEL, "--cancel", NULL, "end the move; both servers stay in the cluster") \
 	OPTION(OPTION_NO_WAIT, "--no-wait", NULL, "return at once; the moves continue in the background") \
 	OPTION(OPTION_ASK, COMMAND_ASK, NULL, NULL)
 
@@ -295,6 +299,7 @@ struct command_args {
 	const char *seal;                 /* on, off */
 	const char *token;                /* setup: --join */
 	const char *holders;              /* of a domain */
+	const char *skip;                 /* site move */
 	const char *targets[TARGETS_MAX]; /* user move: --to */
 	unsigned n_targets;
 };
