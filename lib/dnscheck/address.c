@@ -15,6 +15,8 @@ static void add(const struct dns_source *w, struct view name, enum dns_type type
 	out->secure = out->secure && answer.secure;
 	if (answer.canonical.len > 0)
 		out->canonical = answer.canonical;
+	if (answer.n > 0 && answer.ttl_s > out->ttl_s)
+		out->ttl_s = answer.ttl_s;
 	for (size_t i = 0; i < answer.n && out->n < ZONE_ADDRESSES_MAX; i++)
 		out->at[out->n++] = answer.at[i].data;
 }
@@ -82,6 +84,24 @@ bool zone_address_is_private(struct view a)
 		if (has_prefix(a, v6[i].at, v6[i].bits))
 			return true;
 	return false;
+}
+
+bool zone_addresses_have_public(const struct zone_addresses *a)
+{
+	for (size_t i = 0; i < a->n; i++)
+		if (!zone_address_is_private(a->at[i]))
+			return true;
+	return false;
+}
+
+struct view zone_address_read(struct view text, struct arena *arena)
+{
+	const bool is_ipv6 = view_find(text, 0, ':') < text.len;
+	uint8_t *bytes = arena_alloc(arena, 16);
+
+	if (inet_pton(is_ipv6 ? AF_INET6 : AF_INET, arena_str(arena, text), bytes) != 1)
+		return VIEW_NONE;
+	return view_of(bytes, is_ipv6 ? 16 : 4);
 }
 
 struct view zone_address_text(struct view address, struct arena *arena)

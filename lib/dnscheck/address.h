@@ -10,6 +10,7 @@ struct zone_addresses {
 	struct view at[ZONE_ADDRESSES_MAX]; /* 4 or 16 bytes each */
 	size_t n;
 	struct view canonical; /* the end of the CNAME chain */
+	unsigned ttl_s;        /* the longest of the records that were found */
 	bool silent;           /* a lookup failed */
 	bool bogus;            /* a lookup failed DNSSEC validation */
 	bool secure;           /* validated by DNSSEC */
@@ -24,6 +25,9 @@ bool zone_name_leads_here(const struct dns_source *w, struct view name, struct v
 			  struct arena *arena);
 /* True for an address that other networks cannot reach. */
 bool zone_address_is_private(struct view a);
+bool zone_addresses_have_public(const struct zone_addresses *a);
+/* Parses an IPv4 or IPv6 address into 4 or 16 bytes, allocated in `arena`; empty: the text is no address. */
+struct view zone_address_read(struct view text, struct arena *arena);
 /* Returns the address as text, allocated in `arena`. */
 struct view zone_address_text(struct view address, struct arena *arena);
 

@@ -14,6 +14,8 @@ struct check {
 	bool bogus;                       /* some answer failed DNSSEC validation */
 };
 
+/* Looks up the addresses of the hosts.  The state has nothing to free but `arena`. */
+void check_init(struct check *c, const struct dns_source *w, const struct zone_facts *f, struct arena *arena);
 /* Adds an entry, initially ZONE_CORRECT. */
 struct zone_entry *check_add(struct check *c, enum zone_group group, struct view name, const char *type,
 			     const char *purpose);
@@ -24,6 +26,8 @@ bool check_ask(struct check *c, struct view name, enum dns_type type, struct dns
 unsigned check_count_versions(const struct dns_answer *answer, const char *version, struct view *out);
 /* True if `name` is the host `h`, by name or by address. *silent: a lookup failed. */
 bool check_is_host(struct check *c, const struct zone_host *h, struct view name, bool *silent);
+/* Returns the name of a host that mail clients can reach: this node's, if they can. */
+struct view check_serving_name(const struct zone_facts *f);
 /* Returns the host's probable address when the DNS has none. Empty behind NAT, or for another host that has not
  * reported it. */
 struct view check_likely_address(struct check *c, const struct zone_host *h);
@@ -46,6 +50,7 @@ void check_setup_names(struct check *c);
 void check_reports(struct check *c);
 void check_sts(struct check *c);
 void check_certificate(struct check *c);
+void check_stale(struct check *c);
 /* Diagnoses common mistakes behind the entries that are missing or wrong so far. */
 void check_typos(struct check *c);
 

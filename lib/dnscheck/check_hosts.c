@@ -11,7 +11,7 @@
 struct ways {
 	struct dns_answer answer;
 	bool known;              /* the DNS has answered */
-	bool any;                /* mail reaches one of our hosts */
+	bool any;                /* mail reaches one of our hosts that may accept it */
 	bool ours[MX_NAMES_MAX]; /* this record points to one of our hosts */
 	bool shown[MX_NAMES_MAX];
 };
@@ -26,13 +26,13 @@ static struct view name_or_root(struct view name)
 	return name.len > 0 ? name : VIEW(".");
 }
 
-/* Returns "10 mx.example.org, 20 backup.example.net": the records that point elsewhere, or all. */
-static struct view list_ways(struct check *c, const struct ways *w, bool all)
+/* Returns "10 mx.example.org, 20 backup.example.net": the records that point elsewhere. */
+static struct view list_ways(struct check *c, const struct ways *w)
 {
 	struct view list = VIEW_NONE;
 
 	for (size_t i = 0; i < count_ways(w); i++)
-		if (all || !w->ours[i])
+		if (!w->ours[i])
 			list = check_print(c, "%.*s%s%u %.*s", VIEW_FMT(list), list.len ? ", " : "",
 					   w->answer.at[i].preference, VIEW_FMT(name_or_root(w->answer.at[i].name)));
 	return list;
@@ -53,8 +53,10 @@ static size_t find_way(struct check *c, struct ways *w, const struct zone_host *
 			found = i;
 		w->known = w->known && !silent;
 	}
-	if (found != SIZE_MAX)
-		w->ours[found] = w->any = true;
+	if (found != SIZE_MAX) {
+		w->ours[found] = true;
+		w->any = w->any || h->fitness[ZONE_RECEIVER] != ZONE_UNFIT;
+	}
 	return found;
 }
 
@@ -64,7 +66,8 @@ static void look_without_mx(struct check *c, struct ways *w)
 	bool silent = false;
 
 	for (size_t i = 0; i < c->facts->n_hosts && w->known && w->answer.n == 0; i++)
-		w->any = w->any || check_is_host(c, &c->facts->hosts[i], c->facts->domain, &silent);
+		if (c->facts->hosts[i].fitness[ZONE_RECEIVER] != ZONE_UNFIT)
+			w->any = w->any || check_is_host(c, &c->facts->hosts[i], c->facts->domain, &silent);
 	w->known = w->known && !silent;
 }
 
@@ -89,8 +92,8 @@ static void add_way(struct check *c, struct ways *w, const struct zone_host *h, 
 				? VIEW("add it beside the other MX records: without it, no mail arrives while the other hosts are down")
 				: VIEW("without it, mail is delivered to the domain's own address (implicit MX)");
 	} else {
-		e->state = w->answer.n > 0 ? ZONE_DIFFERS : ZONE_MISSING;
-		e->found = list_ways(c, w, true);
+		e->found = list_ways(c, w);
+		e->state = e->found.len > 0 ? ZONE_DIFFERS : ZONE_MISSING;
 	}
 }
 
@@ -148,6 +151,13 @@ static void add_addresses(struct check *c, const struct zone_host *h)
 	}
 }
 
+static bool needs_address(const struct check *c, const struct zone_host *h)
+{
+	const bool sends = c->facts->direct && zone_host_has_role(h, ZONE_SENDER);
+
+	return h->takes_mail && (sends || zone_host_has_role(h, ZONE_RECEIVER) || zone_host_has_role(h, ZONE_SERVER));
+}
+
 void check_mx(struct check *c)
 {
 	const struct zone_facts *f = c->facts;
@@ -161,14 +171,15 @@ void check_mx(struct check *c)
 		at[i] = find_way(c, &w, &f->hosts[i]);
 	look_without_mx(c, &w);
 	for (size_t i = 0; i < f->n_hosts; i++)
-		if (f->hosts[i].takes_mail)
+		if (zone_host_has_role(&f->hosts[i], ZONE_RECEIVER) ||
+		    (f->hosts[i].fitness[ZONE_RECEIVER] == ZONE_UNPROVEN && at[i] != SIZE_MAX))
 			add_way(c, &w, &f->hosts[i], at[i]);
-	others = w.any ? list_ways(c, &w, false) : VIEW_NONE;
+	others = w.any ? list_ways(c, &w) : VIEW_NONE;
 	if (others.len > 0 && *first && (*first)->note.len == 0)
 		(*first)->note = check_print(c, "mail may also go to %.*s, which is not a node of this cluster",
 					     VIEW_FMT(others));
 	for (size_t i = 0; i < f->n_hosts; i++)
-		if (f->hosts[i].takes_mail)
+		if (needs_address(c, &f->hosts[i]))
 			add_addresses(c, &f->hosts[i]);
 }
 
@@ -211,6 +222,8 @@ void check_reverse_names(struct check *c)
 		const struct zone_addresses *a = &c->addresses[i];
 		struct view likely = a->n == 0 && !a->silent ? check_likely_address(c, h) : VIEW_NONE;
 
+		if (!zone_host_has_role(h, ZONE_SENDER))
+			continue;
 		for (size_t k = 0; k < a->n; k++)
 			if (!zone_address_is_private(a->at[k]))
 				(void)check_reverse_name(c, h, a->at[k]);

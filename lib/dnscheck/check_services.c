@@ -7,7 +7,12 @@
 
 static struct view name_for_clients(const struct zone_facts *f)
 {
-	return f->client_host.len > 0 ? f->client_host : f->self;
+	return f->client_host.len > 0 ? f->client_host : check_serving_name(f);
+}
+
+static bool may_serve(const struct zone_host *h)
+{
+	return h->fitness[ZONE_SERVER] != ZONE_UNFIT;
 }
 
 /* True if a record points to `client_host` or, without one, to one of our nodes; or marks the service as not offered
@@ -26,7 +31,7 @@ static bool is_service_ours(struct check *c, const struct dns_answer *answer, st
 		if (view_equal_nocase(r->name, c->facts->client_host))
 			return true;
 		for (size_t k = 0; k < c->facts->n_hosts && c->facts->client_host.len == 0; k++)
-			if (check_is_host(c, &c->facts->hosts[k], r->name, &silent))
+			if (may_serve(&c->facts->hosts[k]) && check_is_host(c, &c->facts->hosts[k], r->name, &silent))
 				return true;
 		*known = *known && !silent;
 	}
@@ -72,8 +77,9 @@ struct zone_entry *check_host_alias(struct check *c, enum zone_group group, stru
 	zone_addresses_find(c->world, e->name, c->arena, &a);
 	ours = view_equal_nocase(a.canonical, target);
 	for (size_t k = 0; k < f->n_hosts && !ours; k++)
-		ours = view_equal_nocase(a.canonical, f->hosts[k].name) ||
-		       (a.n > 0 && check_is_host(c, &f->hosts[k], e->name, &silent));
+		if (may_serve(&f->hosts[k]))
+			ours = view_equal_nocase(a.canonical, f->hosts[k].name) ||
+			       (a.n > 0 && check_is_host(c, &f->hosts[k], e->name, &silent));
 	if (a.n > 0 && view_equal_nocase(a.canonical, e->name)) {
 		e->found = zone_address_text(a.at[0], c->arena);
 		e->type = ours ? a.at[0].len == 4 ? "A" : "AAAA" : e->type;
@@ -116,23 +122,15 @@ static struct view tlsa_text(struct check *c, struct view data)
 	return text;
 }
 
-static const struct zone_host *find_self(const struct zone_facts *f)
-{
-	for (size_t i = 0; i < f->n_hosts; i++)
-		if (view_equal(f->hosts[i].name, f->self) && f->hosts[i].takes_mail)
-			return &f->hosts[i];
-	return NULL;
-}
-
 void check_certificate(struct check *c)
 {
 	const struct zone_facts *f = c->facts;
-	const struct zone_host *self = find_self(f);
+	const struct zone_host *self = zone_find_host(f, f->self);
 	struct dns_answer answer;
 	struct zone_entry *e;
 	bool known, is_signed;
 
-	if (!self || f->tlsa.len == 0)
+	if (!self || !zone_host_has_role(self, ZONE_RECEIVER) || f->tlsa.len == 0)
 		return;
 	is_signed = c->addresses[self - f->hosts].secure;
 	e = check_add(c, ZONE_LATER, check_print(c, "_25._tcp.%.*s", VIEW_FMT(f->self)), "TLSA",

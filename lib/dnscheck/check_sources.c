@@ -67,9 +67,11 @@ static bool is_unlisted(struct check *c, const struct zone_host *h, struct view 
 void check_sources(struct check *c)
 {
 	const struct zone_facts *f = c->facts;
+	const struct zone_host *self = zone_find_host(f, f->self);
 
-	for (const struct zone_host *h = f->hosts; h < f->hosts + f->n_hosts && f->direct; h++)
-		for (size_t i = 0; i < f->n_sources && view_equal(h->name, f->self); i++)
-			if (is_unlisted(c, h, f->sources[i]))
-				check_source(c, h, f->sources[i], i == 0 ? ZONE_NEEDED : ZONE_BETTER);
+	if (!f->direct || !self || !zone_host_has_role(self, ZONE_SENDER))
+		return;
+	for (size_t i = 0; i < f->n_sources; i++)
+		if (is_unlisted(c, self, f->sources[i]))
+			check_source(c, self, f->sources[i], i == 0 ? ZONE_NEEDED : ZONE_BETTER);
 }

@@ -49,13 +49,23 @@ static enum spf_result judge(struct allowance *a, const struct spf_sender *s, st
 	return r;
 }
 
+bool zone_mx_allows_too_much(const struct zone_facts *f)
+{
+	for (const struct zone_host *h = f->hosts; h < f->hosts + f->n_hosts; h++)
+		if (zone_host_has_role(h, ZONE_RECEIVER) && h->fitness[ZONE_SENDER] == ZONE_UNFIT)
+			return true;
+	return false;
+}
+
 static void add_host_term(struct allowance *a, const struct zone_host *h)
 {
-	if (!h->takes_mail)
+	const bool by_mx = zone_host_has_role(h, ZONE_RECEIVER) && !zone_mx_allows_too_much(a->c->facts);
+
+	if (!by_mx)
 		a->terms = check_print(a->c, "%.*s a:%.*s", VIEW_FMT(a->terms), VIEW_FMT(h->name));
 	else if (!a->has_mx)
 		a->terms = check_print(a->c, "%.*s mx", VIEW_FMT(a->terms));
-	a->has_mx = a->has_mx || h->takes_mail;
+	a->has_mx = a->has_mx || by_mx;
 }
 
 static void judge_host(struct allowance *a, const struct zone_host *h)
@@ -109,6 +119,8 @@ static void go_through(struct allowance *a, bool has_record)
 	const struct zone_facts *f = a->c->facts;
 
 	for (size_t i = 0; i < f->n_hosts && f->direct; i++) {
+		if (!zone_host_has_role(&f->hosts[i], ZONE_SENDER))
+			continue;
 		if (a->c->addresses[i].n == 0 && !f->hosts[i].takes_mail)
 			continue; /* no record could name it */
 		if (has_record)
@@ -246,12 +258,13 @@ void check_spf(struct check *c)
 	unsigned n = count_spf(&answer, &there);
 
 	for (size_t i = 0; i < f->n_hosts; i++)
-		if (f->hosts[i].takes_mail)
+		if (zone_host_has_role(&f->hosts[i], ZONE_RECEIVER))
 			mx[a.question.n_mx++] = f->hosts[i].name;
 	a.entry->state = !known ? ZONE_UNKNOWN : n == 0 ? ZONE_MISSING : ZONE_CORRECT;
 	go_through(&a, n > 0);
 	for (size_t i = 0; i < f->n_hosts && f->direct && a.entry->state == ZONE_CORRECT; i++)
-		need_way(&a, &f->hosts[i]);
+		if (zone_host_has_role(&f->hosts[i], ZONE_SENDER))
+			need_way(&a, &f->hosts[i]);
 	if (a.entry->state != ZONE_DIFFERS)
 		a.entry->value = n > 0 ? there : check_print(c, "v=spf1%.*s ~all", VIEW_FMT(a.terms));
 	else if (!a.broken || n > 1)
@@ -340,7 +353,8 @@ static bool check_sts_host(struct check *c)
 
 	if (c->facts->sts_id.len == 0)
 		return false;
-	e = check_host_alias(c, ZONE_LATER, name, c->facts->self, "lets senders fetch your TLS policy (MTA-STS)");
+	e = check_host_alias(c, ZONE_LATER, name, check_serving_name(c->facts),
+			     "lets senders fetch your TLS policy (MTA-STS)");
 	if (e->state == ZONE_CORRECT || (e->state != ZONE_DIFFERS && c->facts->serves_pages))
 		return true;
 	c->last = at;

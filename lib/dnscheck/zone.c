@@ -7,6 +7,29 @@
 
 #include "lib/base/banned.h"
 
+bool zone_host_has_role(const struct zone_host *h, enum zone_role role)
+{
+	return h->fitness[role] == ZONE_FIT && (h->takes_mail || role == ZONE_SENDER);
+}
+
+const struct zone_host *zone_find_host(const struct zone_facts *f, struct view name)
+{
+	for (size_t i = 0; i < f->n_hosts; i++)
+		if (view_equal_nocase(f->hosts[i].name, name))
+			return &f->hosts[i];
+	return NULL;
+}
+
+struct view check_serving_name(const struct zone_facts *f)
+{
+	const struct zone_host *self = zone_find_host(f, f->self);
+
+	for (size_t i = 0; i < f->n_hosts && self && self->fitness[ZONE_SERVER] != ZONE_FIT; i++)
+		if (zone_host_has_role(&f->hosts[i], ZONE_SERVER))
+			return f->hosts[i].name;
+	return f->self;
+}
+
 struct zone_entry *check_add(struct check *c, enum zone_group group, struct view name, const char *type,
 			     const char *purpose)
 {
@@ -75,15 +98,21 @@ bool check_is_host(struct check *c, const struct zone_host *h, struct view name,
 	return false;
 }
 
+void check_init(struct check *c, const struct dns_source *w, const struct zone_facts *f, struct arena *arena)
+{
+	*c = (struct check){ .world = w, .facts = f, .arena = arena, .last = &c->first };
+	c->addresses = arena_alloc(arena, (f->n_hosts + 1) * sizeof(c->addresses[0]));
+	for (size_t i = 0; i < f->n_hosts; i++) {
+		zone_addresses_find(w, f->hosts[i].name, arena, &c->addresses[i]);
+		c->bogus = c->bogus || c->addresses[i].bogus;
+	}
+}
+
 struct zone_entry *zone_check(const struct dns_source *w, const struct zone_facts *f, struct arena *arena)
 {
-	struct check c = { .world = w, .facts = f, .arena = arena, .last = &c.first };
+	struct check c;
 
-	c.addresses = arena_alloc(arena, (f->n_hosts + 1) * sizeof(c.addresses[0]));
-	for (size_t i = 0; i < f->n_hosts; i++) {
-		zone_addresses_find(w, f->hosts[i].name, arena, &c.addresses[i]);
-		c.bogus = c.bogus || c.addresses[i].bogus;
-	}
+	check_init(&c, w, f, arena);
 	check_mx(&c);
 	check_client_host(&c);
 	check_spf(&c);
@@ -99,6 +128,7 @@ struct zone_entry *zone_check(const struct dns_source *w, const struct zone_fact
 	check_sts(&c);
 	check_certificate(&c);
 	check_typos(&c);
+	check_stale(&c);
 	for (struct zone_entry *e = c.first; e && c.bogus; e = e->next)
 		if (e->state == ZONE_UNKNOWN)
 			e->note = VIEW(

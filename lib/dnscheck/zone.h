@@ -19,6 +19,21 @@ enum zone_state {
 	ZONE_MISSING,
 	ZONE_DIFFERS,
 	ZONE_UNKNOWN, /* the lookup failed, or the answer cannot be evaluated */
+	ZONE_STALE,   /* the record is published, and leads to a server that has left or cannot be reached */
+};
+
+/* What the records announce a server for. */
+enum zone_role {
+	ZONE_RECEIVER, /* MX and TLSA */
+	ZONE_SERVER,   /* `client_host`, SRV, and the aliases for autoconfiguration and MTA-STS */
+	ZONE_SENDER,   /* SPF and PTR */
+	ZONE_ROLES,
+};
+
+enum zone_fitness {
+	ZONE_FIT,      /* it needs the records of the role */
+	ZONE_UNPROVEN, /* it needs none, but those that it has may stay */
+	ZONE_UNFIT,    /* they must go */
 };
 
 /* What is known of the domain.  All names are in ASCII and lower case, without a final dot. */
@@ -26,10 +41,17 @@ struct zone_facts {
 	struct view domain;
 	const struct zone_host {
 		struct view name;
-		bool takes_mail;     /* other servers can reach it */
+		bool takes_mail;     /* other servers may be able to reach it, so the MTA-STS policy names it */
 		struct view address; /* the public address that it has reported: 4 or 16 bytes, or empty */
-	} *hosts;                    /* the nodes that store the domain's mail */
+		enum zone_fitness fitness[ZONE_ROLES];
+		bool is_unlisted;       /* it is being replaced, and gives up only its addresses at `client_host` */
+		const struct view *lan; /* its private addresses, as far as they are known */
+		size_t n_lan;
+	} *hosts; /* the nodes that store the domain's mail */
 	size_t n_hosts;
+	const struct zone_host *departed; /* the servers that have left; only `name` and `address` are set */
+	size_t n_departed;
+	bool is_authoritative;   /* the answers come from the zone's provider, not from a resolver */
 	struct view client_host; /* the name that mail clients are given; empty: each host gives its own */
 	bool direct;             /* the hosts deliver directly, not only through relays */
 	const struct zone_relay {
@@ -71,7 +93,7 @@ struct zone_entry {
 	const char *purpose; /* a short description for users */
 	struct view name;    /* without the final dot */
 	const char *type;    /* "MX" */
-	struct view value;   /* expected, or published if correct: "10 mx.example.org"; empty: unknown */
+	struct view value;   /* expected, or published if correct or stale: "10 mx.example.org"; empty: unknown */
 	struct view found;   /* the differing published value, or empty */
 	struct view merged;  /* SPF only: what to publish, even if the published record cannot be evaluated */
 	struct view note;    /* for users, or empty */
@@ -83,8 +105,20 @@ struct zone_entry {
 	struct view source; /* as text, the address of `sources` for which alone the record is wanted; or empty */
 };
 
+/* True if the host needs the records of the role. */
+bool zone_host_has_role(const struct zone_host *h, enum zone_role role);
+/* True if the SPF term `mx` would allow a host that must not send. */
+bool zone_mx_allows_too_much(const struct zone_facts *f);
+/* Returns the host with this name, or NULL. */
+const struct zone_host *zone_find_host(const struct zone_facts *f, struct view name);
+
 /* True if there is a `client_host`, and it is not the name of a host. */
 bool zone_has_shared_name(const struct zone_facts *f);
+
+/* Returns the server to which a host entry in the local router points `client_host`, given the resolver's answer for
+ * that name; NULL: the answer is the public one.  Such an entry hides the public records. */
+const struct zone_host *zone_find_host_entry(const struct dns_source *w, const struct zone_facts *f,
+					     const struct zone_addresses *answer, struct arena *arena);
 
 /* Returns the first entry; all live in `arena`. */
 struct zone_entry *zone_check(const struct dns_source *w, const struct zone_facts *f, struct arena *arena);

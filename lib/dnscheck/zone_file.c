@@ -83,7 +83,9 @@ void zone_file_put(struct buf *out, struct view domain, const struct zone_entry 
 			buf_printf(out, "; %.*s. %s …\n", VIEW_FMT(e->name), e->type);
 			continue;
 		}
-		if (e->only_advice || !domain_is_within(e->name, domain))
+		if (e->state == ZONE_STALE)
+			buf_puts(out, "; remove: ");
+		else if (e->only_advice || !domain_is_within(e->name, domain))
 			buf_puts(out, "; ");
 		zone_file_put_record(out, e->name, e->type, e->value);
 	}

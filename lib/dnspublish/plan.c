@@ -186,6 +186,36 @@ static struct view newer_address(struct planner *p, const struct provider_record
 	return view_equal(address, r->value) ? VIEW_NONE : address;
 }
 
+static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out);
+
+static bool has_successor(struct planner *p, enum zone_role role)
+{
+	const struct zone_facts *f = p->request->facts;
+
+	for (const struct zone_host *h = f->hosts; h < f->hosts + f->n_hosts; h++) {
+		struct zone_addresses own;
+
+		if (!zone_host_has_role(h, role))
+			continue;
+		zone_addresses_find(&(struct dns_source){ ask, p }, h->name, p->arena, &own);
+		if (own.n > 0)
+			return true;
+	}
+	return false;
+}
+
+/* True for an MX, SRV or CNAME record of a host that cannot be reached.  `client_host` is the administrator's choice.
+ */
+static bool leads_to_unfit_host(struct planner *p, const struct provider_record *r, struct view target)
+{
+	const enum zone_role role = r->type == DNS_MX ? ZONE_RECEIVER : ZONE_SERVER;
+	const struct zone_host *h = zone_find_host(p->request->facts, target);
+
+	if (role == ZONE_SERVER && view_equal(target, p->request->facts->client_host))
+		return false;
+	return h && h->fitness[role] == ZONE_UNFIT && has_successor(p, role);
+}
+
 static bool is_obsolete(struct planner *p, const struct provider_record *r)
 {
 	const bool has_target = r->type == DNS_MX || r->type == DNS_SRV || r->type == DNS_CNAME;
@@ -196,6 +226,8 @@ static bool is_obsolete(struct planner *p, const struct provider_record *r)
 		return false; /* a node may have had the domain's own name */
 	if (r->type != DNS_MX && zone_has_shared_name(f) && view_equal(host, f->client_host))
 		return false; /* or the name that all servers share now */
+	if (has_target && leads_to_unfit_host(p, r, host))
+		return true;
 	return has_line(p->request->obsolete, host) || newer_address(p, r).len > 0;
 }
 
@@ -217,18 +249,30 @@ static void remove_if_obsolete(struct planner *p, struct view claim)
 		plan_line_add(&p->plan.old_claims, claim, p->arena);
 }
 
-/* Returns the domain's SPF record without the terms that we added for nodes that are gone. */
+static struct view without_claimed_term(struct planner *p, struct view name, struct view record, struct view term)
+{
+	const bool is_claimed = has_line(p->request->claims, claim_text(p, name, "SPF", term));
+
+	return is_claimed && spf_terms_have(record, term) ? spf_terms_without(record, term, p->arena) : record;
+}
+
+static struct view host_term(struct planner *p, struct view host)
+{
+	return view_str(provider_print(p->arena, "a:%.*s", VIEW_FMT(host)));
+}
+
+/* Returns the domain's SPF record without the terms that we added for nodes that are gone, or must not send. */
 static struct view without_obsolete_terms(struct planner *p, const struct provider_record *r)
 {
+	const struct zone_facts *f = p->request->facts;
 	struct view value = r->value;
 
-	for (const struct plan_line *gone = p->request->obsolete; gone; gone = gone->next) {
-		const struct view term = view_str(provider_print(p->arena, "a:%.*s", VIEW_FMT(gone->text)));
-
-		if (spf_terms_have(value, term) && has_line(p->request->claims, claim_text(p, r->name, "SPF", term)))
-			value = spf_terms_without(value, term, p->arena);
-	}
-	return value;
+	for (const struct plan_line *gone = p->request->obsolete; gone; gone = gone->next)
+		value = without_claimed_term(p, r->name, value, host_term(p, gone->text));
+	for (const struct zone_host *h = f->hosts; h < f->hosts + f->n_hosts; h++)
+		if (h->fitness[ZONE_SENDER] == ZONE_UNFIT)
+			value = without_claimed_term(p, r->name, value, host_term(p, h->name));
+	return zone_mx_allows_too_much(f) ? without_claimed_term(p, r->name, value, VIEW("mx")) : value;
 }
 
 /* The zone as a source of answers, without what is obsolete. ------------------------------------------------------- */
@@ -292,7 +336,7 @@ static void ask(void *ctx, struct view name, enum dns_type type, struct arena *a
 
 /* SPF. ------------------------------------------------------------------------------------------------------------- */
 
-/* Claims the terms for single hosts that `after` adds to the zone's records, and drops those that it lacks. */
+/* Claims the terms for our hosts that `after` adds to the zone's records, and drops those that it lacks. */
 static void claim_terms(struct planner *p, struct view name, const struct provider_record *first, struct view after)
 {
 	const struct view prefix = claim_text(p, name, "SPF", VIEW(""));
@@ -302,7 +346,7 @@ static void claim_terms(struct planner *p, struct view name, const struct provid
 			plan_line_add(&p->plan.old_claims, claim->text, p->arena);
 	while (after.len > 0) {
 		const struct view term = view_cut(&after, ' ');
-		bool is_new = view_starts(term, VIEW("a:"));
+		bool is_new = view_starts(term, VIEW("a:")) || view_equal(term, VIEW("mx"));
 
 		for (const struct provider_record *r = first; r; r = r->next)
 			is_new = is_new && !(is_spf(r) && spf_terms_have(r->value, term));
@@ -493,6 +537,11 @@ static void report_proxied(struct planner *p, struct view name)
 	}
 }
 
+static bool is_announced(const struct zone_host *h)
+{
+	return h->fitness[ZONE_RECEIVER] != ZONE_UNFIT || h->fitness[ZONE_SERVER] != ZONE_UNFIT;
+}
+
 /* A domain that has moved elsewhere gets no unattended change at all: our MTA-STS policy would shut its servers out. */
 static void guard_foreign_mx(struct planner *p, const struct zone_entry *entries)
 {
@@ -530,16 +579,20 @@ enum fail plan_make(const struct plan_request *request, struct arena *arena, str
 {
 	struct planner p = { .request = request, .arena = arena };
 	const struct dns_source dns = { ask, &p };
+	struct zone_facts facts = *request->facts;
 	const struct zone_entry *entries;
 
+	facts.is_authoritative = true;
+	facts.n_departed = 0; /* what is not claimed of them is another server's */
 	for (const struct plan_line *claim = request->claims; claim; claim = claim->next)
 		remove_if_obsolete(&p, claim->text);
-	entries = zone_check(&dns, request->facts, arena);
+	entries = zone_check(&dns, &facts, arena);
 	for (const struct zone_entry *e = entries; e; e = e->next)
 		plan_entry(&p, e);
 	replace_addresses(&p);
 	for (size_t i = 0; i < request->facts->n_hosts; i++)
-		report_proxied(&p, request->facts->hosts[i].name);
+		if (is_announced(&request->facts->hosts[i]))
+			report_proxied(&p, request->facts->hosts[i].name);
 	if (zone_has_shared_name(request->facts))
 		report_proxied(&p, request->facts->client_host);
 	report_foreign_mx(&p, entries);

@@ -1,12 +1,13 @@
 /* lib/dnspublish/plan.h - decides which changes bring a zone to the records that a domain needs.
  *
  * lib/dnscheck/zone.h decides what is needed, here with the provider's own records in place of cached answers.  What
- * we publish is remembered as claims: lines "NAME TYPE VALUE", or "NAME SPF TERM" for a host that we added to SPF.
+ * we publish is remembered as claims: lines "NAME TYPE VALUE", or "NAME SPF TERM" for a term that we added to SPF.
  *
  * (P1) Only a claimed record is replaced or removed.  The exceptions are the SPF record, into which ours is merged,
  *      and the servers' addresses at `client_host`.
  * (P2) A claimed record is removed only if it is known to be obsolete, never because it is not known to be needed.  So
- *      a node with an outdated view of the cluster removes nothing that another has added.
+ *      a node with an outdated view of the cluster removes nothing that another has added.  A record for a host that
+ *      is unfit for its role is obsolete once a fit host can take its place.
  * (P3) The caller stores new claims before it applies the changes, and drops old ones afterwards.  So no record of ours
  *      is left unclaimed by a crash. */
 #ifndef LIB_DNSPUBLISH_PLAN_H

@@ -6,10 +6,12 @@
 #include "lib/base/limits.h"
 #include "lib/base/progname.h"
 #include "lib/base/user_input.h"
+#include "lib/net/host_port.h"
 #include "lib/net/own_address.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"
 #include "services/dns/dns_table.h"
+#include "services/dns/host_roles.h"
 #include "services/dns/mta_sts.h"
 #include "services/dns/our_domain.h"
 #include "services/dns/preset.h"
@@ -49,9 +51,8 @@ static bool is_public(struct view name)
 }
 
 /* Returns the public address that a node has registered (services/dns/dns_upkeep.h), or nothing. */
-static struct view reported_address(const struct table_records *nodes, const struct node_id *id, struct arena *arena)
+static struct view reported_address(const struct record *r, struct arena *arena)
 {
-	const struct record *r = cluster_table_find(nodes, view_str(node_hex(id).s));
 	struct view address = VIEW_NONE;
 	struct buf bytes;
 
@@ -62,24 +63,95 @@ static struct view reported_address(const struct table_records *nodes, const str
 	return address;
 }
 
-/* Adds the members that store all users. A member that other nodes cannot connect to is behind NAT, and accepts no mail
- * from outside. */
-static size_t add_members(const struct directory *d, const struct table_records *nodes, struct arena *arena,
-			  struct zone_host *out)
+/* Returns the host of HOST:PORT if that is an IP address, or nothing. */
+static struct view literal_address(struct view text, struct arena *arena)
 {
+	char host[HOST_PORT_MAX + 1], port[sizeof("65535")];
+	struct host_port address;
+
+	if (host_port_read(text, &address, NULL) != FAIL_NONE)
+		return VIEW_NONE;
+	host_port_split(&address, host, port);
+	return zone_address_read(view_str(host), arena);
+}
+
+/* They are among a member's peer addresses; this node also knows its own source addresses. */
+static void find_lan_addresses(struct node_host *h, const struct directory_node *m, struct arena *arena,
+			       struct zone_host *out)
+{
+	struct view *found = arena_alloc(arena, (NODE_ADDRESSES_MAX + 2) * sizeof(found[0]));
 	size_t n = 0;
 
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+	for (unsigned i = 0; i < m->n_addresses; i++)
+		found[n++] = literal_address(m->addresses[i], arena);
+	if (node_id_equal(&m->id, identity_id(h->identity))) {
+		found[n++] = own_address_of_version(4, arena_alloc(arena, 16));
+		found[n++] = own_address_of_version(16, arena_alloc(arena, 16));
+	}
+	out->lan = found;
+	for (size_t i = 0; i < n; i++)
+		if (zone_address_is_private(found[i]))
+			found[out->n_lan++] = found[i];
+}
+
+static const struct record *find_registration(const struct table_records *nodes, const struct directory_node *m)
+{
+	return cluster_table_find(nodes, view_str(node_hex(&m->id).s));
+}
+
+/* A node without a cluster is not in its directory.  False: the record is damaged. */
+static bool member_at(struct node_host *h, const struct directory *d, size_t i, struct directory_node *out)
+{
+	*out = (struct directory_node){ .id = *identity_id(h->identity), .name = view_str(h->name) };
+	return directory_count(d, DIRECTORY_NODES) == 0 || directory_node_at(d, i, out);
+}
+
+/* Fills in `hosts` with the members that store all users, and returns their number. */
+static size_t add_members(struct node_host *h, const struct directory *d, const struct table_records *nodes,
+			  struct arena *arena, struct zone_host *hosts)
+{
+	const size_t n_members = directory_count(d, DIRECTORY_NODES);
+	struct abilities *abilities = arena_alloc(arena, (n_members + 1) * sizeof(abilities[0]));
+	size_t n = 0;
+
+	for (size_t i = 0; i < n_members || i == 0; i++) {
+		const struct record *r;
 		struct directory_node m;
 		struct view name;
 
-		if (!directory_node_at(d, i, &m) || m.left || m.n_grants > 0)
+		if (!member_at(h, d, i, &m) || m.left || m.n_grants > 0)
 			continue;
 		name = dns_check_host_name(m.name, arena);
-		if (is_public(name))
-			out[n++] = (struct zone_host){ name, m.n_addresses > 0, reported_address(nodes, &m.id, arena) };
+		if (!is_public(name))
+			continue;
+		r = find_registration(nodes, &m);
+		hosts[n] = (struct zone_host){ .name = name,
+					       .takes_mail = m.n_addresses > 0,
+					       .address = reported_address(r, arena),
+					       .is_unlisted = r && record_has(r, DNS_UNLISTED_KEY, VIEW("yes")) };
+		find_lan_addresses(h, &m, arena, &hosts[n]);
+		abilities[n++] = abilities_of_record(r);
 	}
+	host_roles_assign(hosts, abilities, n);
 	return n;
+}
+
+static void list_departed(const struct directory *d, const struct table_records *nodes, struct arena *arena,
+			  struct zone_facts *out)
+{
+	struct zone_host *departed =
+		arena_alloc(arena, (directory_count(d, DIRECTORY_NODES) + 1) * sizeof(departed[0]));
+
+	out->departed = departed;
+	out->n_departed = 0;
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct directory_node m;
+
+		if (directory_node_at(d, i, &m) && m.left && m.n_grants == 0 && is_public(m.name))
+			departed[out->n_departed++] =
+				(struct zone_host){ .name = dns_check_host_name(m.name, arena),
+						    .address = reported_address(find_registration(nodes, &m), arena) };
+	}
 }
 
 static int compare_hosts(const void *a, const void *b)
@@ -92,17 +164,11 @@ static enum fail list_hosts(struct node_host *h, const struct table_records *nod
 {
 	struct directory *d = h->directory(h);
 	struct zone_host *hosts = arena_alloc(arena, (directory_count(d, DIRECTORY_NODES) + 1) * sizeof(hosts[0]));
-	size_t n = add_members(d, nodes, arena, hosts), reached = 0;
+	const size_t n = add_members(h, d, nodes, arena, hosts);
 
 	out->self = dns_check_host_name(view_str(h->name), arena);
-	if (n == 0 && directory_count(d, DIRECTORY_NODES) == 0 && is_public(out->self))
-		hosts[n++] = (struct zone_host){ out->self, false,
-						 reported_address(nodes, identity_id(h->identity), arena) };
 	qsort(hosts, n, sizeof(hosts[0]), compare_hosts);
-	for (size_t i = 0; i < n; i++)
-		reached += hosts[i].takes_mail;
-	for (size_t i = 0; i < n && reached == 0; i++)
-		hosts[i].takes_mail = true; /* no node listens for peers, so reachability is unknown */
+	list_departed(d, nodes, arena, out);
 	directory_unref(&d);
 	out->hosts = hosts;
 	out->n_hosts = n;
@@ -132,6 +198,22 @@ enum fail dns_check_find_hosts(struct node_host *host, struct arena *arena, stru
 		f = list_hosts(host, &nodes, arena, out, why);
 	table_records_finish(&nodes);
 	return f;
+}
+
+bool dns_check_is_closed(struct node_host *host)
+{
+	const struct zone_host *self = NULL;
+	struct zone_facts facts = {};
+	struct failure why;
+	struct arena arena;
+	bool is_closed;
+
+	arena_init(&arena);
+	if (dns_check_find_hosts(host, &arena, &facts, &why) == FAIL_NONE)
+		self = zone_find_host(&facts, facts.self);
+	is_closed = self && self->fitness[ZONE_SERVER] == ZONE_UNFIT && self->fitness[ZONE_RECEIVER] != ZONE_FIT;
+	arena_finish(&arena);
+	return is_closed;
 }
 
 static void add_source(struct zone_facts *f, const struct conf *conf, struct view address)
@@ -346,18 +428,37 @@ static struct dns_source open_resolver(struct looking *l, const atomic_bool *can
 	return (struct dns_source){ ask, l };
 }
 
+bool dns_check_is_wanted(const struct node_host *host)
+{
+	return host->n_services > 0 || host->dns.n_servers > 0;
+}
+
+static enum fail use_facts(struct looking *l, dns_check_use *use, void *arg, struct failure *why)
+{
+	const struct dns_source resolver = open_resolver(l, l->host->draining);
+	const enum fail f = use(arg, &resolver, &l->facts, why);
+
+	dns_destroy(&l->dns);
+	return f;
+}
+
+enum fail dns_check_with_hosts(struct node_host *host, struct cancel cancel, struct arena *arena, dns_check_use *use,
+			       void *arg, struct failure *why)
+{
+	struct looking l = { .host = host, .cancel = cancel, .arena = arena };
+	const enum fail f = dns_check_find_hosts(host, arena, &l.facts, why);
+
+	return f == FAIL_NONE ? use_facts(&l, use, arg, why) : f;
+}
+
 enum fail dns_check_with_facts(struct node_host *host, struct cancel cancel, const char *word, struct arena *arena,
 			       dns_check_use *use, void *arg, struct failure *why)
 {
 	struct looking l = { .host = host, .cancel = cancel, .arena = arena };
 	enum fail f = find_facts(&l, word, why);
 
-	if (f == FAIL_NONE) {
-		const struct dns_source resolver = open_resolver(&l, host->draining);
-
-		f = use(arg, &resolver, &l.facts, why);
-		dns_destroy(&l.dns);
-	}
+	if (f == FAIL_NONE)
+		f = use_facts(&l, use, arg, why);
 	tls_context_unref(&l.tls);
 	return f;
 }

@@ -11,6 +11,7 @@
 #include "replicate/cluster/election.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_publish.h"
+#include "services/dns/host_roles.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"
@@ -45,6 +46,7 @@ struct dns_failover {
 	int64_t due_ms;    /* of the next one; all times are on the monotonic clock */
 	unsigned failures; /* in a row */
 	bool was_away;     /* (F5): it has not been listed since its outage */
+	int64_t linked_ms; /* (F8): since when it has had a link to a server; 0: it has none */
 	struct outages outages;
 
 	pthread_mutex_t lock; /* for the rest */
@@ -55,6 +57,7 @@ struct dns_failover {
 /* What is known of a listed address.  If servers share it, the last of their states counts. */
 enum address_state {
 	ADDRESS_FORMER,  /* it is no server's */
+	ADDRESS_BARRED,  /* its server must not be listed (F7) */
 	ADDRESS_SILENT,  /* its server has no link, and does not answer */
 	ADDRESS_ANSWERS, /* its server has no link, but answers or cannot be probed */
 	ADDRESS_LINKED,
@@ -69,6 +72,7 @@ struct failover_round {
 	struct table_records nodes;
 	struct view name;
 	bool has_certificate; /* for the name */
+	bool awaits_verdict;  /* (F8) */
 	int64_t began_ms;
 
 	struct zone_addresses listed, own, wanted;
@@ -158,6 +162,12 @@ static enum address_state examine_peer(struct failover_round *r, struct view nam
 	return ADDRESS_SILENT;
 }
 
+/* (F7) */
+static bool is_barred(const struct zone_host *h)
+{
+	return h->fitness[ZONE_SERVER] == ZONE_UNFIT || h->is_unlisted;
+}
+
 /* Fills in r->listed, r->own and r->states. */
 static enum fail examine(struct failover_round *r, const struct plan_request *request, struct failure *why)
 {
@@ -169,12 +179,15 @@ static enum fail examine(struct failover_round *r, const struct plan_request *re
 		struct zone_addresses addresses;
 		enum address_state state;
 
-		if (!h->takes_mail)
+		if (!h->takes_mail && !is_barred(h))
 			continue;
 		f = plan_read_addresses(request, h->name, arena, &addresses, why);
 		if (f != FAIL_NONE)
 			break;
-		state = view_equal(h->name, facts->self) ? ADDRESS_OWN : examine_peer(r, h->name, &addresses);
+		if (is_barred(h))
+			state = ADDRESS_BARRED;
+		else
+			state = view_equal(h->name, facts->self) ? ADDRESS_OWN : examine_peer(r, h->name, &addresses);
 		if (state == ADDRESS_OWN)
 			r->own = addresses;
 		for (size_t i = 0; i < r->listed.n; i++)
@@ -253,9 +266,11 @@ static void keep_living(struct failover_round *r, const struct outages *before)
 
 	for (size_t i = 0; i < r->listed.n; i++) {
 		const struct view address = r->listed.at[i];
-		const int64_t end_ms =
-			r->states[i] > ADDRESS_SILENT ? INT64_MAX : note_outage(r, before, address) + delay_ms;
+		int64_t end_ms;
 
+		if (r->states[i] == ADDRESS_BARRED)
+			continue;
+		end_ms = r->states[i] > ADDRESS_SILENT ? INT64_MAX : note_outage(r, before, address) + delay_ms;
 		compare_again_by(r, end_ms);
 		if (r->began_ms < end_ms)
 			want(r, address);
@@ -273,14 +288,16 @@ static bool is_unlinked_server_up(const struct failover_round *r)
 	return false;
 }
 
-/* (F1), (F4), (F5) */
+/* (F1), (F4), (F5), (F8) */
 static bool may_return(struct failover_round *r)
 {
 	const size_t linked = count_listed(r, ADDRESS_LINKED);
 
+	if (r->awaits_verdict && zone_addresses_have_public(&r->own)) /* a private network gives none */
+		return false;
 	if (linked > 0 && !r->has_certificate)
 		return false;
-	if (linked == r->listed.n)
+	if (linked + count_listed(r, ADDRESS_BARRED) == r->listed.n)
 		return true;
 	if (is_unlinked_server_up(r))
 		return false;
@@ -321,10 +338,15 @@ static enum fail make_plan(void *arg, const struct dns_source *resolver, const s
 	const struct plan_request request = {
 		.zone = p->zone, .resolver = resolver, .facts = facts, .claims = p->domain.claims
 	};
+	const struct zone_host *self = zone_find_host(facts, facts->self);
 	enum fail f;
 
 	if (!zone_has_shared_name(facts) || !view_equal(facts->client_host, r->name))
 		return FAIL_NONE;
+	if (self && is_barred(self)) {
+		r->failover->outages.n = 0;
+		return FAIL_NONE;
+	}
 	f = examine(r, &request, why);
 	if (f != FAIL_NONE || !choose_addresses(r, &request))
 		return f;
@@ -374,8 +396,11 @@ static struct oid hash_inputs(const struct failover_round *r)
 	buf_init(&b, SIZE_MAX);
 	buf_put(&b, r->name);
 	buf_putc(&b, r->has_certificate);
+	buf_putc(&b, r->awaits_verdict);
 	for (unsigned i = 0; i < r->cluster.n_peers; i++)
 		buf_putc(&b, r->cluster.peers[i].connected);
+	for (size_t i = 0; i < r->nodes.n; i++)
+		buf_put(&b, view_of(&r->nodes.at[i]->blob, sizeof(struct oid)));
 	for (const struct plan_line *claim = r->publication.domain.claims; claim; claim = claim->next)
 		buf_put(&b, claim->text);
 	hash = object_id(OBJECT_BLOB, buf_view(&b));
@@ -394,6 +419,20 @@ static bool has_certificate(struct node_host *host, const struct conf *conf)
 	return has;
 }
 
+/* The verdict takes a link, so the wait begins with one. */
+static bool awaits_own_verdict(struct failover_round *r)
+{
+	struct dns_failover *f = r->failover;
+	const struct record *own = cluster_table_find(&r->nodes, view_str(node_hex(identity_id(f->host->identity)).s));
+	bool is_linked = false;
+
+	for (unsigned i = 0; i < r->cluster.n_peers; i++)
+		is_linked |= r->cluster.peers[i].connected;
+	f->linked_ms = !is_linked ? 0 : f->linked_ms ? f->linked_ms : r->began_ms;
+	return is_linked && abilities_of_record(own).serves == ABILITY_UNKNOWN &&
+	       r->began_ms - f->linked_ms < HOST_ROLES_WAIT_S * 1000L;
+}
+
 static void compare_if_due(struct failover_round *r, const struct conf *conf)
 {
 	struct dns_failover *f = r->failover;
@@ -403,6 +442,7 @@ static void compare_if_due(struct failover_round *r, const struct conf *conf)
 	r->has_certificate = has_certificate(f->host, conf);
 	find_linked_servers(&r->cluster, f->host);
 	r->began_ms = clock_steady_ms(f->host->clock);
+	r->awaits_verdict = awaits_own_verdict(r);
 	inputs = hash_inputs(r);
 	if (atomic_exchange(&f->must_retry, false) || !oid_equal(&inputs, &f->inputs) || r->began_ms >= f->due_ms)
 		compare(r);

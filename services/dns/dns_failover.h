@@ -13,7 +13,10 @@
  * (F5) After an outage of its own, it does not wait for listed servers that do not answer.  They may have failed
  *      meanwhile, and then no other server is left to withdraw them.
  * (F6) Nothing is changed if the name is an alias, or has an address that was never a server's, such as that of a
- *      load balancer. */
+ *      load balancer.
+ * (F7) A server is *barred* if clients cannot reach it, or it is being replaced, while another server serves them
+ *      (host_roles.h).  It changes nothing, and a listed server withdraws its addresses at once, despite a link.
+ * (F8) A server with a link adds its addresses only after the first verdict on its abilities, if that comes in time. */
 #ifndef SERVICES_DNS_DNS_FAILOVER_H
 #define SERVICES_DNS_DNS_FAILOVER_H
 

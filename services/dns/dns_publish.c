@@ -59,14 +59,6 @@ void dns_publish_list_expired_keys(struct node_host *host, const struct table_re
 	buf_finish(&name);
 }
 
-static bool is_host(const struct zone_facts *facts, struct view name)
-{
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (view_equal(facts->hosts[i].name, name))
-			return true;
-	return false;
-}
-
 /* A new node may have taken over the name of a removed one. */
 static void list_removed_nodes(struct dns_publication *p, const struct zone_facts *facts, struct plan_line **names)
 {
@@ -79,7 +71,7 @@ static void list_removed_nodes(struct dns_publication *p, const struct zone_fact
 		if (!directory_node_at(d, i, &n) || !n.left)
 			continue;
 		name = dns_check_host_name(n.name, &p->arena);
-		if (!is_host(facts, name))
+		if (!zone_find_host(facts, name))
 			plan_line_add(names, name, &p->arena);
 	}
 	directory_unref(&d);
@@ -93,7 +85,7 @@ static void list_former_names(struct dns_publication *p, const struct zone_facts
 	for (const struct plan_line *claim = p->domain.claims; claim; claim = claim->next) {
 		const struct view host = plan_claimed_mx_host(claim->text);
 
-		if (host.len > 0 && !is_host(facts, host))
+		if (host.len > 0 && !zone_find_host(facts, host))
 			plan_line_add(names, host, &p->arena);
 	}
 }

@@ -8,6 +8,8 @@
 
 #define DNS_TABLE       VIEW(".dns")       /* a record for each domain, in ASCII */
 #define DNS_NODES_TABLE VIEW(".dns-nodes") /* a record for each node that can keep records up to date, by id */
+/* In a record of DNS_NODES_TABLE; "yes": the server is being replaced, and its addresses are to leave `client_host`. */
+#define DNS_UNLISTED_KEY "unlisted"
 
 struct dns_domain {
 	struct view name;

@@ -11,6 +11,7 @@
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_failover.h"
 #include "services/dns/dns_publish.h"
+#include "services/dns/host_roles.h"
 
 #include "lib/base/banned.h"
 
@@ -302,6 +303,26 @@ static struct plan_line *list_domains(struct node_host *host, struct arena *aren
 	return first;
 }
 
+/* A server without a port for remote clients is a test installation, which gets no verdict. */
+static bool awaits_verdict(struct dns_upkeep *u)
+{
+	struct directory *d = u->host->directory(u->host);
+	bool awaits = false;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES) && !awaits; i++) {
+		struct directory_node m;
+		const struct record *r;
+
+		if (!directory_node_at(d, i, &m))
+			continue;
+		r = cluster_table_find(&u->nodes, view_str(node_hex(&m.id).s));
+		awaits = host_roles_awaits_verdict(&m, r, clock_unix_s(u->host->clock)) &&
+			 !(r && record_has(r, DNS_FAILOVER_PORT_KEY, VIEW("0")));
+	}
+	directory_unref(&d);
+	return awaits;
+}
+
 static void look_after(struct dns_upkeep *u, bool retries, struct arena *arena)
 {
 	const struct plan_line *domains = list_domains(u->host, arena);
@@ -315,6 +336,8 @@ static void look_after(struct dns_upkeep *u, bool retries, struct arena *arena)
 		return;
 	if (needs_keys)
 		create_first_keys(u, domains);
+	if (q.members > 1 && awaits_verdict(u)) /* (U4) */
+		return;
 	for (; domains && !periodic_is_stopping(u->job); domains = domains->next) {
 		const struct record *settings = cluster_table_find(&u->domains, domains->text);
 		struct dns_domain d;

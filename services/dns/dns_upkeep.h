@@ -5,6 +5,7 @@
  * (U2) It acts only while it has caught up with a majority of the full nodes.  So the smaller side of a partition,
  *      and a removed node that does not know of its removal, publish nothing.
  * (U3) The age of a key is measured by the trusted clock (lib/base/clock_trust.h).
+ * (U4) It waits for the first verdict on a new server's abilities, so that no cache keeps a record that is wrong.
  *
  * Outbound mail activates a new key once its record is visible (queue/outbound/signatures.h). */
 #ifndef SERVICES_DNS_DNS_UPKEEP_H

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/net', 'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'replicate',
   'replicate/cluster', 'filter/score', 'queue', 'conf', 'services/system']
-public = ['dkim_keys.h', 'dns_challenge.h', 'dns_check.h', 'dns_publish.h', 'dns_table.h', 'dns_upkeep.h', 'mta_sts.h',
-  'our_domain.h', 'preset.h']
+public = ['dkim_keys.h', 'dns_challenge.h', 'dns_check.h', 'dns_publish.h', 'dns_table.h',
+  'dns_upkeep.h', 'host_roles.h', 'mta_sts.h', 'our_domain.h', 'preset.h']
 
 dns_service = static_library('dns_service',
   'dkim_keys.c',
@@ -11,6 +11,7 @@ dns_service = static_library('dns_service',
   'dns_publish.c',
   'dns_table.c',
   'dns_upkeep.c',
+  'host_roles.c',
   'mta_sts.c',
   'our_domain.c',
   'preset.c',

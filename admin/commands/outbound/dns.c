@@ -13,9 +13,11 @@
 #define OUT_MAX (1u << 20)
 
 static const char *const groups[] = { [ZONE_NEEDED] = "needed", [ZONE_BETTER] = "better", [ZONE_LATER] = "later" };
-static const char *const states[] = {
-	[ZONE_CORRECT] = "right", [ZONE_MISSING] = "missing", [ZONE_DIFFERS] = "differs", [ZONE_UNKNOWN] = "unknown"
-};
+static const char *const states[] = { [ZONE_CORRECT] = "right",
+				      [ZONE_MISSING] = "missing",
+				      [ZONE_DIFFERS] = "differs",
+				      [ZONE_UNKNOWN] = "unknown",
+				      [ZONE_STALE] = "stale" };
 
 static void put_line(struct buf *b, const char *before, struct view text)
 {
@@ -51,7 +53,7 @@ static void text_all(struct buf *b, struct view domain, const struct zone_entry 
 			if (!any)
 				buf_printf(b, "%s%s:\n", b->len > 0 ? "\n" : "", groups[g]);
 			any = true;
-			all_right = all_right && e->state == ZONE_CORRECT;
+			all_right = all_right && (e->state == ZONE_CORRECT || e->state == ZONE_STALE);
 			text_entry(b, e);
 		}
 	}
@@ -86,6 +88,13 @@ static void zone_lines(struct buf *b, bool only_missing, struct view domain, con
 	zone_file_put(b, domain, first);
 }
 
+static bool has_stale(const struct zone_entry *e)
+{
+	while (e && e->state != ZONE_STALE)
+		e = e->next;
+	return e != NULL;
+}
+
 static void show(struct command_ctx *ctx, const struct command_args *args, const struct dns_check *c)
 {
 	struct buf b;
@@ -99,6 +108,8 @@ static void show(struct command_ctx *ctx, const struct command_args *args, const
 		text_all(&b, c->domain, c->first);
 	ctx->out(ctx, buf_view(&b));
 	buf_finish(&b);
+	if (has_stale(c->first))
+		command_err(ctx, "warning: records lead to a server that has left or cannot be reached; remove them\n");
 	if (c->silent)
 		command_err(ctx, "note: DNS lookups failed, so the published records are unknown\n");
 }
