@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/net', 'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'replicate',
   'replicate/cluster', 'filter/score', 'queue', 'conf', 'services/system']
-public = ['dkim_keys.h', 'dns_challenge.h', 'dns_check.h', 'dns_publish.h', 'dns_table.h',
+public = ['dkim_keys.h', 'dns_challenge.h', 'dns_check.h', 'dns_leads.h', 'dns_publish.h', 'dns_table.h',
   'dns_upkeep.h', 'host_roles.h', 'mta_sts.h', 'our_domain.h', 'preset.h']
 
 dns_service = static_library('dns_service',
@@ -8,6 +8,7 @@ dns_service = static_library('dns_service',
   'dns_challenge.c',
   'dns_check.c',
   'dns_failover.c',
+  'dns_leads.c',
   'dns_publish.c',
   'dns_table.c',
   'dns_upkeep.c',
