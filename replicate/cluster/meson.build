@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mime', 'merge', 'replicate', 'msgtrace']
 public = ['abilities.h', 'account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'election.h', 'guests.h', 'host.h',
-  'identity.h', 'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h',
+  'identity.h', 'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'pass_splice.h', 'peer_status.h', 'place.h',
   'reach.h', 'rescue.h', 'sealed_users.h', 'takeover.h', 'token.h', 'trace.h', 'unreceived.h', 'user_address.h', 'user_stats.h',
   'public_url.h', 'stranded.h', 'watch.h']
 
@@ -31,6 +31,7 @@ cluster = static_library('cluster',
   'pass_dial.c',
   'pass_frames.c',
   'pass_serve.c',
+  'pass_splice.c',
   'place.c',
   'public_url.c',
   'reach.c',

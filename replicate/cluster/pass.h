@@ -37,6 +37,7 @@ struct pass_request {
 	unsigned n_tried;
 	bool brings_mail;        /* for pass_open: a holder with a full or failing disk is the last choice */
 	bool is_open_to_limited; /* for pass_open: the service is one of pass_serve_limited */
+	bool *was_declined;      /* if not NULL, is set to whether a node has answered and declined */
 };
 
 /* Calling. --------------------------------------------------------------------------------------------------------- */

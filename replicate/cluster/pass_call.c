@@ -231,6 +231,8 @@ static enum fail open_call(struct opening *o, struct pass_conn **out, struct fai
 		(void)fail_with(&o->why, FAIL_LATER, "the request is too large, or not UTF-8");
 	json_decref(o->header);
 	pass_leave(o->pass);
+	if (r->was_declined)
+		*r->was_declined = o->was_declined;
 	if (!o->conn)
 		return fail_with(why, FAIL_LATER, "%s", o->why.text);
 	*out = o->conn;
