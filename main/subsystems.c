@@ -551,6 +551,7 @@ static void create_calls(struct node *n)
 	contacts_serve(n->host);
 	urlauth_serve(n);
 	sender_serve_handovers(n->sender);
+	sender_serve_dials(n->sender);
 	backup_services_start(n);
 	relay_serve_start(n);
 	session_keys_start(n);

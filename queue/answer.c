@@ -2,6 +2,8 @@
 
 #include "lib/base/banned.h"
 
+#define THROUGH_NOTE " (sent through "
+
 static const char *const stage_notes[] = {
 	[ANSWER_TO_CONNECT] = " (in reply to the connection)",
 	[ANSWER_TO_EHLO] = " (in reply to EHLO)",
@@ -64,6 +66,37 @@ enum answer_stage answer_cut_stage(struct view *said)
 	return ANSWER_STAGE_UNKNOWN;
 }
 
+struct view answer_cut_through(struct view *said)
+{
+	const struct view note = VIEW(THROUGH_NOTE);
+	size_t name = said->len;
+	struct view server;
+
+	while (name > 0 && said->at[name - 1] != ' ')
+		name--;
+	if (name <= note.len || said->len - name < 2 || said->at[said->len - 1] != ')' ||
+	    !view_starts(view_from(*said, name - note.len), note))
+		return VIEW_NONE;
+	server = view_sub(*said, name, said->len - name - 1);
+	said->len = name - note.len;
+	return server;
+}
+
+bool answer_awaits_server(struct view said)
+{
+	return view_starts(said, VIEW(ANSWER_AWAITS_SERVER));
+}
+
+struct view answer_awaited_links(struct view said)
+{
+	const struct view rest = view_from(said, VIEW(ANSWER_AWAITS_SERVER).len);
+	const size_t len = view_find(rest, 0, ':');
+
+	if (!answer_awaits_server(said) || !view_equal(view_from(rest, len), VIEW(ANSWER_LINK_IS_DOWN)))
+		return VIEW_NONE;
+	return view_sub(rest, 0, len);
+}
+
 /* Writing. --------------------------------------------------------------------------------------------------------- */
 
 void answer_put_stage(struct buf *b, struct view said, enum answer_stage stage)
@@ -73,6 +106,15 @@ void answer_put_stage(struct buf *b, struct view said, enum answer_stage stage)
 	answer_read(said, &a);
 	if (a.code >= 400 && stage != ANSWER_STAGE_UNKNOWN)
 		buf_puts(b, stage_notes[stage]);
+}
+
+void answer_put_through(struct buf *b, struct view server)
+{
+	if (server.len == 0)
+		return;
+	buf_puts(b, THROUGH_NOTE);
+	answer_put(b, server, false);
+	buf_putc(b, ')');
 }
 
 void answer_put(struct buf *b, struct view text, bool ascii)

@@ -10,6 +10,11 @@
 /* Prefix for the text of a local user's Sieve `reject` (RFC 5429 2.2). */
 #define ANSWER_SIEVE_REJECT "5.7.1 the recipient's mail filter rejected the message: "
 
+/* Mail that another server of the cluster must connect for: the prefix, the servers' names with " or " between them,
+ * and a cause after ": ". */
+#define ANSWER_AWAITS_SERVER "waiting to be sent through "
+#define ANSWER_LINK_IS_DOWN  ": the link is down"
+
 /* What the server replied to, in the order of an SMTP session. */
 enum answer_stage {
 	ANSWER_STAGE_UNKNOWN, /* older versions do not record it */
@@ -35,6 +40,16 @@ void answer_read(struct view said, struct answer *out);
 void answer_put_stage(struct buf *b, struct view said, enum answer_stage stage);
 /* Cuts what answer_put_stage appended off the end of `said`, and returns the stage. */
 enum answer_stage answer_cut_stage(struct view *said);
+
+/* Appends " (sent through NAME)", unless `server` is empty.  It precedes the stage. */
+void answer_put_through(struct buf *b, struct view server);
+/* Cuts that off the end of `said`, and returns the name. */
+struct view answer_cut_through(struct view *said);
+
+/* True if the answer begins with ANSWER_AWAITS_SERVER. */
+bool answer_awaits_server(struct view said);
+/* Returns its names if the cause is ANSWER_LINK_IS_DOWN; else empty. */
+struct view answer_awaited_links(struct view said);
 
 /* Appends untrusted text as a single line.  Control characters become spaces; invalid UTF-8, or with `ascii` any
  * non-ASCII character, becomes '?'. */

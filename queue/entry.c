@@ -30,6 +30,7 @@
  *     trace 5c1f09…                                    the trace id, unless that is the record's name
  *
  * The stage of a reply is appended to its line as text, "(in reply to RCPT TO)", which older versions show and keep.
+ * Before it stands the server that made the connection, if that was not the owner: "(sent through NAME)".
  *
  * Each recipient's state has its own key, so a change can require that the recipient has no lines other than those it
  * has seen.
@@ -144,6 +145,7 @@ static bool read_at(struct view value, struct queue_recipient *out)
 	out->route = read_word(view_cut(&value, ' '));
 	out->answer = read_word(value);
 	out->stage = answer_cut_stage(&out->answer);
+	out->through = answer_cut_through(&out->answer);
 	return true;
 }
 
@@ -169,6 +171,7 @@ static void take_at(struct queue_recipient *r, struct stamp *newest, const struc
 	r->route = line->route;
 	r->answer = line->answer;
 	r->stage = line->stage;
+	r->through = line->through;
 }
 
 static void take_line(struct queue_entry *e, struct stamp *newest, const struct record_line *l)
@@ -351,6 +354,8 @@ static void put_at(unsigned i, unsigned n, const struct queue_recipient *r, stru
 	buf_printf(&value, "%s %lld %u %.*s ", state_names[is_later ? QUEUE_HELD : r->state], (long long)r->at,
 		   r->tries, VIEW_FMT(r->route.len ? r->route : VIEW("-")));
 	answer_put(&value, answer.len ? answer : VIEW("-"), false);
+	if (answer.len > 0 && !is_later && answer.len + r->through.len <= ANSWERS_MAX / n)
+		answer_put_through(&value, r->through);
 	answer_put_stage(&value, answer, r->stage);
 	table_put_edit(edits, '+', key, buf_view(&value));
 	buf_finish(&value);

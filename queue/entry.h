@@ -49,11 +49,12 @@ enum queue_apart {
 
 struct queue_recipient {
 	struct view address;
-	struct view orcpt;  /* as given by the mail client; or empty */
-	struct view route;  /* of the last attempt; QUEUE_ALIAS; or empty */
-	struct view answer; /* of the last attempt: "451 4.7.1 come back later", "no answer for 5 minutes" */
-	int64_t at;         /* Unix time of the next attempt if pending, else of entering the state */
-	int64_t later;      /* equals `at` while the recipient waits for a scheduled send; else 0 or past */
+	struct view orcpt;   /* as given by the mail client; or empty */
+	struct view route;   /* of the last attempt; QUEUE_ALIAS; or empty */
+	struct view answer;  /* of the last attempt: "451 4.7.1 come back later", "no answer for 5 minutes" */
+	struct view through; /* the other server of the cluster that made the connection for `answer`; or empty */
+	int64_t at;          /* Unix time of the next attempt if pending, else of entering the state */
+	int64_t later;       /* equals `at` while the recipient waits for a scheduled send; else 0 or past */
 	enum queue_state state;
 	enum answer_stage stage; /* of `answer` */
 	unsigned tries;

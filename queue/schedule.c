@@ -99,10 +99,12 @@ bool queue_may_be_stale(const struct queue_entry *e, const struct queue_cluster_
 	return is_old && !s->has_compared && !s->is_alone && s->running_s < QUEUE_START_S;
 }
 
+/* A node that is cut off could not send the message, and its silent owner probably can. */
 static bool has_no_owner(const struct queue_entry *e, const struct queue_cluster_view *s)
 {
-	return e->owner.len == 0 || s->owner_left ||
-	       (s->takeover_s != QUEUE_NEVER && s->owner_silent_s >= s->takeover_s);
+	const bool takes_over = s->takeover_s != QUEUE_NEVER && !s->is_cut_off;
+
+	return e->owner.len == 0 || s->owner_left || (takes_over && s->owner_silent_s >= s->takeover_s);
 }
 
 /* True if a local recipient (`ours`), or else a remote one, is still open. */

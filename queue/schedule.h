@@ -54,6 +54,7 @@ struct queue_cluster_view {
 	int64_t running_s; /* uptime, unaffected by clock changes */
 	bool has_compared; /* synchronized since the start with a node that holds all users */
 	bool is_alone;     /* no other node holds all users */
+	bool is_cut_off;   /* its mail leaves only through other servers, and none of them is connected */
 	/* Time since the message's owner was last heard from, on its link or at its public address; 0 while it is
 	 * connected; at most the uptime. */
 	int64_t owner_silent_s;

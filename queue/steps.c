@@ -63,6 +63,7 @@ void queue_put_held(const struct record *r, const struct queue_entry *e, struct 
 		next.state = QUEUE_HELD;
 		next.at = now;
 		next.answer = why;
+		next.through = VIEW_NONE;
 		queue_put_state(r, i, &next, edits);
 	}
 }
@@ -95,6 +96,11 @@ bool queue_awaits_release(const struct queue_entry *e, const struct queue_recipi
 		e->is_for_archive ? !view_equal(r->answer, VIEW(QUEUE_OLD_COPY)) : queue_is_unclaimed(r);
 
 	return r->state == QUEUE_HELD && (r->recall == RECALL_HELD || !has_failed);
+}
+
+bool queue_awaits_link(const struct queue_recipient *r)
+{
+	return r->state == QUEUE_PENDING && !queue_is_scheduled(r) && answer_awaited_links(r->answer).len > 0;
 }
 
 void queue_put_dot(const struct record *r, unsigned i, const struct queue_recipient *is, struct view route, int64_t now,
@@ -136,6 +142,7 @@ struct queue_recipient queue_after(const struct queue_entry *e, const struct que
 	next.route = a->route;
 	next.answer = a->answer;
 	next.stage = a->stage;
+	next.through = a->through;
 	next.at = now; /* for a delivery in doubt, the time of the last attempt */
 	next.tries++;
 	if (result != QUEUE_DEFERRED)

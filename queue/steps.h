@@ -32,6 +32,8 @@ bool queue_is_unclaimed(const struct queue_recipient *r);
 /* True if the recipient is held until an administrator decides whether the message is sent.  Other held mail has
  * failed, and is kept only because it cannot be bounced (queue/outbound/forward_failed.h). */
 bool queue_awaits_release(const struct queue_entry *e, const struct queue_recipient *r);
+/* True if the recipient is deferred until the link to a server that can send is back. */
+bool queue_awaits_link(const struct queue_recipient *r);
 /* Records, before the final dot, that a server may have the message for recipient i, whose state is `is`. */
 void queue_put_dot(const struct record *r, unsigned i, const struct queue_recipient *is, struct view route, int64_t now,
 		   struct buf *edits);
@@ -47,7 +49,7 @@ enum queue_result {
 };
 
 struct queue_attempt {
-	struct view route, answer;
+	struct view route, answer, through;
 	enum answer_stage stage;
 	bool was_unsure; /* the delivery was already in doubt */
 	bool had_no_way; /* no server was reachable, so the message does not expire */

@@ -184,7 +184,12 @@ void health_check_queue(struct health *h)
 			h, report(h, HEALTH_QUEUE_SPOOLED, &c.spooled, "waiting for a holder"),
 			"see the users with %s queue list, and start or reconnect a server that `user where USER` names",
 			called());
-	if (c.stalled.messages)
+	if (c.stalled.messages && answer_awaits_server(view_str(c.stalled.answer)))
+		health_fix(
+			h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
+			"start or reconnect that server; if it is gone for good, run %s cluster remove NAME, or send through a relay with `route add`",
+			called());
+	else if (c.stalled.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
 			   "see the reasons with %s queue list; when they are fixed, run `queue retry --deferred`",
 			   called());

@@ -32,7 +32,8 @@
 
 #define NOT_CAUGHT_UP "waiting for the link to another server, which may have taken over this message"
 
-#define OLD_SERVER_QUICK_TRIES 8u /* retries after 2, 4, … 256 s, because a switch takes seconds; ours */
+/* Retries after 2, 4, … 256 s, because the switch from an old server, or the restart of a peer, takes seconds; ours. */
+#define QUICK_TRIES 8u
 
 /* The state of a running attempt.  A message may have a thousand attempts that wait, so each keeps only what concerns
  * its own recipients. */
@@ -246,10 +247,25 @@ static void make_mail(struct trying *t)
 
 /* Recording results. ----------------------------------------------------------------------------------------------- */
 
-/* While no relay is reachable, mail stays queued and does not expire. */
+/* While no relay, or no server that can send, is reachable, mail stays queued and does not expire. */
 static bool is_without_way(const struct trying *t, const struct smtp_client_recipient *r)
 {
-	return r->stage < CLIENT_MAIL && !view_equal(t->way.route, ROUTE_DIRECT);
+	return answer_awaits_server(view_str(r->reply)) ||
+	       (r->stage < CLIENT_MAIL && !view_equal(t->way.route, ROUTE_DIRECT));
+}
+
+/* Returns the other server that connected for this result, unless the reply names it. */
+static struct view through_of(const struct trying *t, const struct smtp_client_recipient *r)
+{
+	return t->is_inside || answer_awaits_server(view_str(r->reply)) ? VIEW_NONE : t->way.through;
+}
+
+/* Mail that awaits a link needs no retry: the scanner resumes it. */
+static bool is_retried_quickly(const struct trying *t, const struct queue_recipient *r)
+{
+	const bool has_call_failed = answer_awaits_server(r->answer) && !queue_awaits_link(r);
+
+	return (t->entry.passed.to_old_server || has_call_failed) && r->tries <= QUICK_TRIES;
 }
 
 static struct queue_recipient state_after(const struct trying *t, unsigned k)
@@ -266,6 +282,7 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 	bool is_delivered = t->is_inside && r->result == CLIENT_ACCEPTED;
 	const struct queue_attempt a = { .route = is_delivered ? local_route(host, is->address) : t->way.route,
 					 .answer = view_str(r->reply),
+					 .through = through_of(t, r),
 					 .stage = t->is_inside ? ANSWER_STAGE_UNKNOWN : route_try_stage(r->stage),
 					 .was_unsure = t->way.is_fixed,
 					 .had_no_way = is_without_way(t, r),
@@ -278,7 +295,7 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 		next.at = clock_unix_s(host->clock) + t->retry_after_s;
 	if (next.state == QUEUE_PENDING && t->entry.spool.len > 0 && next.tries <= SPOOL_QUICK_TRIES)
 		next.at = clock_unix_s(host->clock) + backoff_after(next.tries + 1, 1, QUEUE_LIFETIME_S);
-	if (next.state == QUEUE_PENDING && t->entry.passed.to_old_server && next.tries <= OLD_SERVER_QUICK_TRIES)
+	if (next.state == QUEUE_PENDING && is_retried_quickly(t, &next))
 		next.at = clock_unix_s(host->clock) + backoff_after(next.tries + 1, 1, QUEUE_LIFETIME_S);
 	/* In neither case has the remote server asked for a delay. */
 	if (next.state == QUEUE_PENDING && (route_try_needs_next_transaction(&t->mail, r) || attempt_is_ending(t->env)))
@@ -439,6 +456,7 @@ static void record_result(const struct trying *t, unsigned k)
 							       : MSGTRACE_DEFERRED;
 	buf_init(&reason, SIZE_MAX);
 	buf_puts(&reason, r->reply);
+	answer_put_through(&reason, through_of(t, r));
 	if (has_expired)
 		buf_puts(&reason, "; the message has expired in the queue");
 	else if (r->result == CLIENT_IN_DOUBT)
@@ -484,6 +502,8 @@ static void tell_result(const struct trying *t, unsigned k)
 	log_view(&l, "from", t->from);
 	log_view(&l, "to", r->address);
 	log_view(&l, "route", t->way.route);
+	if (through_of(t, r).len > 0)
+		log_view(&l, "through", t->way.through);
 	log_text(&l, "answer", r->reply);
 	log_view(&l, "trace", t->traced.id);
 	log_end(&l);

@@ -17,6 +17,7 @@ struct outgoing_forms;
 struct parsed_entries;
 struct slots;
 struct sts_cache;
+struct through_peer;
 
 /* State shared by all attempts. */
 struct attempt_env {
@@ -27,6 +28,7 @@ struct attempt_env {
 	struct route_health *health; /* under the lock */
 	struct sts_cache *policies;
 	struct connection_pool *pool;
+	struct through_peer *through_peer;
 	struct dead_hosts *dead_hosts;
 	struct liveness *liveness;
 	struct routing_cache *routing;

@@ -105,6 +105,7 @@ static void put_edits(const struct queue_change *c, const struct record *r, cons
 		if (c->reason.len > 0) {
 			next.answer = c->reason;
 			next.stage = ANSWER_STAGE_UNKNOWN;
+			next.through = VIEW_NONE;
 		}
 		if (queue_change_reschedules(c, e, &e->to[i]))
 			next.at = next.later = e->release;

@@ -10,12 +10,17 @@
  * (V2) A faulty IPv4 address gives way to a good IPv6 address, unless no host answers there: AAAA records are often
  *      dead.
  *
- * The only address that can reach a domain is always tried, since many receivers check nothing. */
+ * The only address that can reach a domain is always tried, since many receivers check nothing.
+ *
+ * Another server of the cluster may make the connections (egress.h).  A node that connects by itself tries an address
+ * through another server as soon as it has failed, because a port that is silently blocked would otherwise cost a
+ * timeout for each address of the domain.  Private addresses are always dialled by this node. */
 #include "queue/outbound/direct.h"
 
 #include <stdio.h>
 
 #include "queue/mx.h"
+#include "queue/outbound/egress.h"
 #include "queue/outbound/smtp/dead_hosts.h"
 #include "queue/outbound/smtp/sts_cache.h"
 #include "queue/outbound/smtp/tls_result.h"
@@ -40,6 +45,12 @@ struct direct {
 	size_t spare_len; /* of the addresses of the IP version that is the second choice; 0: there is no choice */
 	struct smtp_client_recipient *deferrals; /* for each recipient, the temporary failure at the latest stage */
 	unsigned n_deferrals;
+	const struct through_server *through; /* connects to public addresses; NULL: this node does */
+	struct source_bytes peer_source;      /* of the last session through it */
+	struct egress preferred, fallback;
+	bool has_fallback; /* it was looked up */
+	bool is_reached;   /* a host has answered */
+	bool is_waiting;   /* the call to `through` has failed */
 };
 
 static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
@@ -79,6 +90,24 @@ static bool is_host_dead(const struct smtp_client_recipient *r)
 
 	answer_read(view_str(r->reply), &a);
 	return r->stage <= CLIENT_HELO || (r->stage == CLIENT_MAIL && r->result == CLIENT_LATER && a.code == 0);
+}
+
+/* True if the host has said nothing at all. */
+static bool is_unreached(const struct smtp_client_recipient *r)
+{
+	struct answer a;
+
+	answer_read(view_str(r->reply), &a);
+	return r->result == CLIENT_LATER && r->stage == CLIENT_GREETING && a.code == 0;
+}
+
+/* Replaces the result of all deferred recipients. */
+static void defer_with(struct smtp_client_mail *m, const struct smtp_client_trouble *trouble)
+{
+	for (unsigned i = 0; i < m->n; i++)
+		if (m->recipients[i].result == CLIENT_LATER)
+			m->recipients[i].result = CLIENT_OPEN;
+	smtp_client_settle(m, CLIENT_LATER, trouble->stage, trouble->reply);
 }
 
 static struct smtp_client_recipient *find_deferral(const struct direct *d, struct view address)
@@ -133,7 +162,11 @@ static bool is_curable(const struct direct *d, const struct reason *why)
 		return reason_is_our_host(why) || why->cause == REASON_DMARC;
 	if (why->cause != REASON_PTR && (why->cause != REASON_DMARC || !d->way->is_proven))
 		return false;
-	state = source_address_check(d->way, d->destination.address);
+	if (d->way->through.len > 0)
+		state = source_address_check_peer(d->way, view_of(d->peer_source.at, d->peer_source.len),
+						  d->way->through);
+	else
+		state = source_address_check(d->way, d->destination.address);
 	return state > SOURCE_HIDDEN && state != SOURCE_NO_ROUTE;
 }
 
@@ -159,7 +192,10 @@ static void note_session(struct direct *d, struct view host, int64_t began_s)
 	const struct smtp_client_recipient *r = furthest(d->way->mail);
 	struct smtp_client_trouble trouble = trouble_of(r);
 
-	dead_hosts_note(d->way->env->dead_hosts, host, began_s, is_host_dead(r) ? &trouble : NULL);
+	d->is_waiting = answer_awaits_server(view_str(r->reply));
+	d->is_reached |= !is_unreached(r);
+	if (!d->is_waiting)
+		dead_hosts_note(d->way->env->dead_hosts, host, began_s, is_host_dead(r) ? &trouble : NULL);
 	if (!d->refusal.reply[0])
 		defer_refusals_of_address(d);
 	d->sessions += r->stage >= CLIENT_MAIL;
@@ -169,28 +205,92 @@ static void note_session(struct direct *d, struct view host, int64_t began_s)
 	note_deferrals(d);
 }
 
-static void try_address(struct direct *d, const struct mx_host *h, struct view address)
+static void note_evidence(const struct direct *d, enum ability_evidence kind)
+{
+	struct node_host *host = d->way->env->node.host;
+
+	ability_table_note(host->abilities, kind, clock_unix_s(host->clock));
+}
+
+/* Returns false if the host was skipped, with its last failure as the result. */
+static bool try_session(struct direct *d, const struct mx_host *h, struct view address)
 {
 	struct route_try *w = d->way;
 	struct connection_plan plan = { .to = dial_address(address, SMTP_PORT),
+					.through = through_peer_admits(address) ? d->through : NULL,
 					.tls = h->tls,
 					.needs_tls = h->needs_tls };
 	const int64_t began_s = session_start_s(w);
 	struct smtp_client_trouble failure;
-	char host[2 * HOST_PORT_MAX + 2];
+	char host[3 * HOST_PORT_MAX + 3];
 
-	(void)snprintf(host, sizeof(host), "%.*s %s", VIEW_FMT(h->name), plan.to.text);
-	route_try_trace(w, "mail server: ", h->name);
+	w->through = plan.through ? view_str(plan.through->name) : VIEW_NONE;
+	(void)snprintf(host, sizeof(host), "%.*s %s %s", VIEW_FMT(h->name), plan.to.text,
+		       plan.through ? plan.through->name : "");
 	if (dead_hosts_find(w->env->dead_hosts, view_str(host), w->retried_s, &failure)) {
 		route_try_trace(w, "skipped, because it failed in the last minutes: ", view_str(plan.to.text));
 		smtp_client_settle(w->mail, CLIENT_LATER, failure.stage, failure.reply);
-		return;
+		d->is_reached |= !is_unreached(furthest(w->mail));
+		return false;
 	}
 	d->destination.host = h;
 	d->destination.address = address;
-	source_address_note(address);
+	if (!plan.through)
+		source_address_note(address);
 	route_try_send_to(w, d->calls, &plan);
 	note_session(d, view_str(host), began_s);
+	return true;
+}
+
+/* Tries through other servers the address that this node has failed to reach.  The first that reaches it makes all
+ * further connections.  If none does, the result is this node's failure. */
+static void try_fallback(struct direct *d, const struct mx_host *h, struct view address)
+{
+	const struct smtp_client_trouble own = trouble_of(furthest(d->way->mail));
+	struct egress *fallback = &d->fallback;
+	bool is_conclusive = false;
+
+	if (!d->has_fallback)
+		egress_find_fallback(d->way, address, fallback);
+	d->has_fallback = true;
+	for (unsigned i = 0; i < fallback->n && !is_conclusive && route_try_reopen(d->way, needs_next_host);) {
+		d->through = &fallback->servers[i];
+		(void)try_session(d, h, address);
+		if (d->is_reached)
+			return;
+		is_conclusive = d->through->is_proven && !d->is_waiting;
+		if (d->is_waiting) /* another call would cost another timeout */
+			memmove(&fallback->servers[i], &fallback->servers[i + 1],
+				(--fallback->n - i) * sizeof(fallback->servers[0]));
+		else
+			i++;
+		d->through = NULL;
+		d->is_waiting = false;
+		d->way->through = VIEW_NONE;
+		defer_with(d->way->mail, &own);
+	}
+}
+
+static bool was_greeted(const struct direct *d)
+{
+	return d->way->mail->n > 0 && furthest(d->way->mail)->stage > CLIENT_GREETING;
+}
+
+/* A failure over IPv6 is no evidence, since many hosts have no route. */
+static void try_address(struct direct *d, const struct mx_host *h, struct view address)
+{
+	const bool is_own_public = !d->through && through_peer_admits(address);
+	bool has_dialled;
+
+	route_try_trace(d->way, "mail server: ", h->name);
+	has_dialled = try_session(d, h, address);
+	if (is_own_public && has_dialled && was_greeted(d))
+		note_evidence(d, EVIDENCE_GREETED);
+	if (!is_own_public || d->is_reached)
+		return;
+	try_fallback(d, h, address);
+	if (has_dialled && address.len == 4 && was_greeted(d))
+		note_evidence(d, EVIDENCE_PEER_REACHED);
 }
 
 /* Returns false if no other host is to be tried. */
@@ -204,6 +304,8 @@ static bool try_host(struct direct *d, const struct mx_host *h, enum dial_versio
 		if (d->sessions == SESSIONS_MAX || (d->addresses++ > 0 && !route_try_reopen(d->way, needs_next_host)))
 			return false;
 		try_address(d, h, h->addresses[i]);
+		if (d->is_waiting)
+			return false;
 	}
 	return true;
 }
@@ -250,6 +352,46 @@ static void try_versions(struct direct *d, const struct mx_hosts *t)
 		try_hosts(d, t, DIAL_IPV4_ONLY); /* (V2) */
 }
 
+/* The other server's IPv6 address is not known in advance, so it is the last resort (V1). */
+static void try_through(struct direct *d, const struct mx_hosts *t, const struct through_server *server)
+{
+	const unsigned before = d->sessions;
+
+	d->through = server;
+	d->is_waiting = false;
+	d->spare_len = first_address(t, 4).len > 0 ? 16 : 0;
+	try_hosts(d, t, DIAL_IPV4_ONLY);
+	if (d->sessions == before && !d->is_waiting)
+		try_hosts(d, t, DIAL_IPV6_ONLY);
+	d->through = NULL;
+	d->spare_len = 0;
+}
+
+static bool has_public_address(const struct mx_hosts *t)
+{
+	for (const struct mx_host *h = t->hosts; h < t->hosts + t->n; h++)
+		for (size_t i = 0; i < h->n_addresses; i++)
+			if (through_peer_admits(h->addresses[i]))
+				return true;
+	return false;
+}
+
+/* Tries the servers that this node prefers to itself.  Returns true if it is to connect by itself nevertheless. */
+static bool try_preferred(struct direct *d, const struct mx_hosts *t)
+{
+	const struct egress *e = &d->preferred;
+	bool has_call_failed = false;
+
+	for (const struct through_server *s = e->servers; s < e->servers + e->n; s++) {
+		try_through(d, t, s);
+		if (!d->is_waiting && (d->is_reached || s->is_proven))
+			return false;
+		has_call_failed |= d->is_waiting;
+	}
+	d->is_waiting = false;
+	return !e->is_required && !e->absence && !(has_call_failed && e->waits_for_calls);
+}
+
 /* A TLS report must arrive despite the failures that it reports (RFC 8460 3). */
 static void waive_tls(struct mx_hosts *t)
 {
@@ -291,17 +433,6 @@ static enum fail find_hosts(struct direct *d, struct mx_hosts *out, struct failu
 	return FAIL_NONE;
 }
 
-/* A backup host that is down does not turn a refusal into days of retries. */
-static void restore_refusal(struct direct *d)
-{
-	struct smtp_client_mail *m = d->way->mail;
-
-	for (unsigned i = 0; i < m->n; i++)
-		if (m->recipients[i].result == CLIENT_LATER)
-			m->recipients[i].result = CLIENT_OPEN;
-	smtp_client_settle(m, CLIENT_LATER, d->refusal.stage, d->refusal.reply);
-}
-
 void direct_send(struct route_try *w, const struct connection_env *calls)
 {
 	struct connection_env counted = *calls;
@@ -317,15 +448,21 @@ void direct_send(struct route_try *w, const struct connection_env *calls)
 		counted.negotiated = tls_result_count;
 		counted.negotiated_ctx = &d.destination;
 	}
+	counted.peer_source = &d.peer_source;
 	f = find_hosts(&d, &target, &why);
-	if (f == FAIL_NONE)
+	/* Without its uplink a node has no DNS either, but the mail waits for the link. */
+	if (f == FAIL_NONE ? has_public_address(&target) : f != FAIL_REFUSED && egress_needs_peer(w->env->node.host))
+		egress_find_preferred(w, &d.preferred);
+	if (d.preferred.n == 0 && d.preferred.absence)
+		f = fail_with(&why, FAIL_LATER, "%s", d.preferred.absence);
+	if (f == FAIL_NONE && try_preferred(&d, &target))
 		try_versions(&d, &target);
 	if (f == FAIL_NONE && d.addresses == 0)
 		f = dial_fail_version(calls->dial.versions, target.hosts[0].name, &why);
 	if (f != FAIL_NONE)
 		smtp_client_settle(w->mail, f == FAIL_REFUSED ? CLIENT_NEVER : CLIENT_LATER, CLIENT_GREETING, why.text);
 	else if (d.refusal.reply[0] && !d.is_sender_accepted)
-		restore_refusal(&d);
+		defer_with(w->mail, &d.refusal); /* a backup host that is down does not turn it into days of retries */
 	else
 		restore_deferrals(&d);
 }

@@ -128,7 +128,7 @@ bool route_try_reopen(struct route_try *w,
 static bool lacks_tls(const struct route_try *w, const struct smtp_client_recipient *r)
 {
 	(void)w;
-	return r->result == CLIENT_LATER && r->stage == CLIENT_TLS;
+	return r->result == CLIENT_LATER && r->stage == CLIENT_TLS && !answer_awaits_server(view_str(r->reply));
 }
 
 void route_try_send_to(struct route_try *w, const struct connection_env *calls, struct connection_plan *plan)
@@ -257,6 +257,7 @@ static void try_route(struct route_try *w, const struct connection_env *calls)
 	bool is_relay = find_relay(w, w->route, &route);
 
 	w->outgoing->request.provider = provider_find(route.preset);
+	w->through = VIEW_NONE;
 	route_try_trace(w, "route: ", w->route);
 	if (is_relay)
 		send_by_relay(w, calls, &route);
@@ -376,6 +377,7 @@ struct connection_env route_try_connection_env(const struct attempt_env *env, st
 					.dial = { .dns = env->node.host->dns.n_servers ? env->node.dns : NULL,
 						  .versions = env->node.ip_versions(env->node.host),
 						  .cancel_fd = env->ending },
+					.through_peer = env->through_peer,
 					.stories = env->node.host->stories,
 					.id = id };
 }

@@ -24,6 +24,7 @@ struct route_try {
 	struct smtp_client_mail *mail;
 	struct view route;          /* the route last used */
 	struct view server;         /* the server last tried, HOST:PORT; or empty */
+	struct view through;        /* the other server of the cluster that connected to it; or empty */
 	struct view old_route;      /* replaces the domain's routes, for mail to an old server; or empty */
 	bool is_blocked;            /* that server takes no mail from this node */
 	bool to_catch_all;          /* as in struct smtp_delivery */

@@ -10,6 +10,7 @@
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/after_restore.h"
 #include "queue/outbound/dsn.h"
+#include "queue/outbound/egress.h"
 #include "queue/outbound/entry_cache.h"
 #include "queue/outbound/handover.h"
 #include "queue/outbound/housekeeping.h"
@@ -19,6 +20,7 @@
 #include "queue/outbound/outbox.h"
 #include "queue/outbound/ownership.h"
 #include "queue/outbound/parsed_entries.h"
+#include "queue/outbound/routing_cache.h"
 #include "queue/outbound/sent_copy.h"
 #include "queue/outbound/spool.h"
 #include "queue/steps.h"
@@ -33,6 +35,7 @@
 #define WATCH_CLOCK_S  5     /* between checks whether the clock is trusted again */
 #define WATCH_OTHERS_S 5     /* between checks whether another node is still responsible */
 #define WATCH_HOLDER_S 2     /* between checks whether this holder can act on a message */
+#define WATCH_LINK_S   5     /* between checks whether the server that must connect for this node is back */
 #define RETRY_MS       5000  /* after an account could not be read or changed */
 
 struct queue_scanner {
@@ -113,6 +116,31 @@ static void send_entry(struct looking *l, const struct queue_entry *e)
 	}
 	soonest(&l->due_s,
 		queue_since(e) + QUEUE_DELAY_DSN_S > l->now_s ? queue_since(e) + QUEUE_DELAY_DSN_S : INT64_MAX);
+}
+
+/* Makes the recipients due that have waited for a link that is back.  The change triggers another scan. */
+static enum fail resume_entry(struct looking *l, const struct record *r, const struct queue_entry *e,
+			      struct failure *why)
+{
+	const struct ownership_view *v = &l->scanner->view;
+	enum fail f = FAIL_NONE;
+	struct buf edits;
+
+	buf_init(&edits, 2 * RECORD_LEN_MAX);
+	for (unsigned i = 0; i < e->n; i++) {
+		struct queue_recipient next = e->to[i];
+
+		if (!queue_awaits_link(&next) || next.at <= l->now_s || !attempt_is_allowed(l->scanner->env, e, &next))
+			continue;
+		soonest(&l->due_s, l->now_s + WATCH_LINK_S);
+		next.at = l->now_s;
+		if (egress_has_returned(next.answer, v->peers, v->n_peers))
+			queue_put_state(r, i, &next, &edits);
+	}
+	if (edits.len > 0)
+		f = account_io_change_entry(&l->scanner->env->node, l->user, e->id, buf_view(&edits), why);
+	buf_finish(&edits);
+	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }
 
 /* Cancels a message whose Outbox copy was removed.  Where a server may already have it, it is only not sent again.
@@ -256,7 +284,7 @@ static enum fail tend_entry(struct looking *l, const struct record *r, const str
 		send_entry(l, e);
 	else if (e->filed && !dsn_has_late_recall(e) && (l->scanner->view.is_apart || !dsn_awaits_recall(e)))
 		end_entry(l, r, e);
-	return FAIL_NONE;
+	return resume_entry(l, r, e, why);
 }
 
 /* True if this node is to ask the message's owner, a former holder, for it. */
@@ -581,6 +609,18 @@ static void count_answers(struct queue_scanner *s)
 	}
 }
 
+/* A relay may take the mail in place of another server. */
+static bool is_cut_off(const struct queue_scanner *s)
+{
+	struct routing_snapshot *routing = NULL;
+	struct failure why;
+	const bool is = egress_is_cut_off(s->env->node.host, s->view.peers, s->view.n_peers) &&
+			(routing_cache_read(s->env, &routing, &why) != FAIL_NONE || routing->routes.n == 0);
+
+	routing_snapshot_unref(&routing);
+	return is;
+}
+
 static void look_at_nodes(struct queue_scanner *s, int64_t now_ms)
 {
 	struct node_host *host = s->env->node.host;
@@ -592,6 +632,7 @@ static void look_at_nodes(struct queue_scanner *s, int64_t now_ms)
 	s->view.n_peers = host->peers(host, s->view.peers, PEERS_MAX);
 	count_answers(s);
 	s->view.sight.takeover_s = s->env->node.takeover_s(host);
+	s->view.sight.is_cut_off = is_cut_off(s);
 	ownership_update(&s->view, d, host->clock->unix_ms(host->clock), now_ms - s->started_ms);
 	s->has_placement = placement_is_used(d);
 	directory_unref(&d);

@@ -27,6 +27,7 @@
 #include "queue/outbound/smtp/dead_hosts.h"
 #include "queue/outbound/smtp/pool.h"
 #include "queue/outbound/smtp/sts_cache.h"
+#include "queue/outbound/smtp/through_peer.h"
 #include "queue/transient.h"
 #include "replicate/cluster/watch.h"
 
@@ -154,6 +155,14 @@ static unsigned count_attempts(const struct sender_node *node)
 	return attempts < SENDER_ATTEMPTS_MAX ? attempts : SENDER_ATTEMPTS_MAX;
 }
 
+/* A call takes two more descriptors at either end. */
+static unsigned count_calls(const struct sender_node *node)
+{
+	const unsigned calls = count_descriptors(node) / 8;
+
+	return calls < THROUGH_PEER_CALLS_MAX ? calls : THROUGH_PEER_CALLS_MAX;
+}
+
 struct sender *sender_start(const struct sender_node *node)
 {
 	struct sender *s = mem_zalloc(sizeof(*s));
@@ -183,6 +192,7 @@ struct sender *sender_start(const struct sender_node *node)
 		.transit_bytes = &s->transit_bytes,
 	};
 	s->env.pool = pool_create(s->outbound_loops[0], s->env.descriptors);
+	s->env.through_peer = through_peer_create(&s->env.node, s->env.ending, count_calls(node));
 	s->env.liveness = liveness_create(&s->env);
 	pthread_mutex_init(&s->lock, NULL);
 	runq_init(&s->ended, NULL, NULL);
@@ -207,6 +217,11 @@ struct sender *sender_start(const struct sender_node *node)
 						      .ctx = s->scanner,
 						      .rest_ms = REST_MS });
 	return s;
+}
+
+void sender_serve_dials(struct sender *s)
+{
+	through_peer_serve(s->env.through_peer);
 }
 
 const struct attempt_env *sender_attempt_env(const struct sender *s)
@@ -285,6 +300,7 @@ void sender_destroy(struct sender **at)
 	for (unsigned i = 0; i < OUTBOUND_LOOPS; i++)
 		fiber_loop_destroy(&s->outbound_loops[i]);
 	fiber_loop_destroy(&s->queue_loop);
+	through_peer_destroy(&s->env.through_peer);
 	jobs_destroy(&s->env.jobs);
 	jobs_destroy(&s->env.large_jobs);
 	(void)runq_run(&s->ended);

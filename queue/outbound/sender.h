@@ -71,6 +71,8 @@ struct sender_node {
 struct sender *sender_start(const struct sender_node *node);
 /* Begins to answer holders that want to take over queued mail (handover.h). */
 void sender_serve_handovers(struct sender *s);
+/* Begins to connect to MX hosts for other servers (smtp/through_peer.h). */
+void sender_serve_dials(struct sender *s);
 /* Tells the sender that the user's account, which has queued mail, has changed to `commit`.  Does not block. */
 void sender_look(struct sender *s, struct view user, const struct oid *commit);
 /* Ends all attempts.  The node must still accept changes.  Blocks. */

@@ -35,9 +35,8 @@ static void ask(void *ctx, struct view name, enum dns_type type, struct arena *a
 }
 
 /* A missing or invalid record says nothing about an address. */
-static bool fails_spf(const struct route_try *w, const struct dns_source *dns, struct view address)
+static bool fails_spf(const struct route_try *w, const struct dns_source *dns, struct view address, struct view name)
 {
-	const struct view name = view_str(w->env->node.hostname);
 	const struct spf_client client = { address, name, w->outgoing->request.from, name };
 	struct view unused;
 	const enum verdict v = spf_check(dns, &client, w->arena, &unused);
@@ -45,14 +44,14 @@ static bool fails_spf(const struct route_try *w, const struct dns_source *dns, s
 	return v == VERDICT_FAIL || v == VERDICT_SOFTFAIL || v == VERDICT_NEUTRAL;
 }
 
-static enum source_state look_up(const struct route_try *w, struct view address)
+static enum source_state look_up(const struct route_try *w, struct view address, struct view name)
 {
 	struct source_lookups l = { .way = w };
 	const struct dns_source dns = { ask, &l };
 	enum source_state state = SOURCE_NO_PTR;
 
 	if (iprev_name(&dns, address, w->arena).len > 0)
-		state = fails_spf(w, &dns, address) ? SOURCE_NOT_IN_SPF : SOURCE_GOOD;
+		state = fails_spf(w, &dns, address, name) ? SOURCE_NOT_IN_SPF : SOURCE_GOOD;
 	return l.has_failed ? SOURCE_UNANSWERED : state;
 }
 
@@ -70,24 +69,55 @@ static struct view source_for(struct view destination, uint8_t out[16])
 	return own_address_toward(destination, out);
 }
 
-enum source_state source_address_check(const struct route_try *w, struct view destination)
+enum source_state source_address_check_peer(const struct route_try *w, struct view address, struct view name)
 {
 	static const char *const faults[] = {
 		[SOURCE_UNANSWERED] = "the DNS does not answer for our address ",
 		[SOURCE_NOT_IN_SPF] = "the sender's SPF record does not allow our address ",
 		[SOURCE_NO_PTR] = "there is no forward-confirmed reverse DNS for our address ",
 	};
-	uint8_t bytes[16];
-	const struct view address = source_for(destination, bytes);
 	enum source_state state;
 
 	if (address.len == 0)
 		return SOURCE_NO_ROUTE;
 	if (zone_address_is_private(address))
 		return SOURCE_HIDDEN;
-	source_address_note(destination);
-	state = look_up(w, address);
+	state = look_up(w, address, name);
 	if (state != SOURCE_GOOD)
 		route_try_trace(w, faults[state], zone_address_text(address, w->arena));
 	return state;
+}
+
+enum source_state source_address_check(const struct route_try *w, struct view destination)
+{
+	uint8_t bytes[16];
+	const struct view address = source_for(destination, bytes);
+
+	if (address.len > 0 && !zone_address_is_private(address))
+		source_address_note(destination);
+	return source_address_check_peer(w, address, view_str(w->env->node.hostname));
+}
+
+static bool is_loopback(struct view address)
+{
+	static const uint8_t ipv6[16] = { [15] = 1 };
+
+	return address.len == 4 ? address.at[0] == 127 : view_equal(address, view_of(ipv6, sizeof(ipv6)));
+}
+
+enum reverse_dns source_address_check_name(const struct route_try *w, const struct node_id *id, struct view name)
+{
+	const bool is_own = node_id_equal(id, identity_id(w->env->node.host->identity));
+	struct source_lookups l = { .way = w };
+	const struct dns_source dns = { ask, &l };
+	struct zone_addresses addresses;
+	bool is_masked = false; /* by a local resolver that answers from /etc/hosts */
+
+	zone_addresses_find(&dns, name, w->arena, &addresses);
+	for (const struct view *a = addresses.at; a < addresses.at + addresses.n; a++) {
+		if (!zone_address_is_private(*a) && view_equal_nocase(iprev_name(&dns, *a, w->arena), name))
+			return REVERSE_DNS_MATCHES;
+		is_masked |= is_own && is_loopback(*a);
+	}
+	return l.has_failed || is_masked ? REVERSE_DNS_UNKNOWN : REVERSE_DNS_DIFFERS;
 }

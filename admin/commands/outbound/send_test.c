@@ -216,6 +216,7 @@ static void note_result(void *arg, const struct queue_found *f)
 
 	t->result = f->entry.to[0];
 	t->result.answer = arena_copy(&t->arena, t->result.answer);
+	t->result.through = arena_copy(&t->arena, t->result.through);
 	t->result.route = arena_copy(&t->arena, t->result.route);
 }
 
@@ -268,7 +269,8 @@ static int tell_result(struct trial *t)
 	if (r->state == QUEUE_SENT) {
 		command_out(
 			t->ctx,
-			"Sent: %s accepted the message.  If it does not arrive, check the recipient's spam folder.\n",
+			"Sent%s%.*s: %s accepted the message.  If it does not arrive, check the recipient's spam folder.\n",
+			r->through.len > 0 ? " through " : "", VIEW_FMT(r->through),
 			view_equal(r->route, ROUTE_DIRECT) ? "the remote server" : "the relay");
 		return COMMAND_DONE;
 	}
@@ -281,7 +283,9 @@ static int tell_result(struct trial *t)
 		printable_put(&b, t->to);
 		buf_puts(&b, "  ");
 		queue_put_summary(r, clock_unix_s(t->ctx->host->clock), &b);
-		if (why.cause != REASON_SILENT)
+		if (answer_awaits_server(r->answer))
+			buf_printf(&b, ".  The message stays queued; to check the link: %s cluster status", called());
+		else if (why.cause != REASON_SILENT)
 			buf_printf(&b, ".  %s", why.advice);
 	}
 	buf_printf(&b, "\nTo check the status: %s queue show %.*s\n", called(), VIEW_FMT(view_sub(t->id, 0, 10)));

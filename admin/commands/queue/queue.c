@@ -79,10 +79,10 @@ static json_t *json_recipient(struct node_host *host, const struct queue_found *
 
 	buf_init(&text, RECORD_LEN_MAX);
 	put_status(host, f, r, now, &text);
-	json = json_pack("{s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "address", json_make_text(r->address), "state",
+	json = json_pack("{s:o, s:s, s:o, s:I, s:o, s:o, s:o, s:o}", "address", json_make_text(r->address), "state",
 			 queue_state_name(r->state), "at", json_make_time(r->at), "tries", (json_int_t)r->tries,
-			 "route", json_make_text(r->route), "answer", json_make_text(r->answer), "text",
-			 json_make_text(buf_view(&text)));
+			 "route", json_make_text(r->route), "through", json_make_optional(r->through), "answer",
+			 json_make_text(r->answer), "text", json_make_text(buf_view(&text)));
 	buf_finish(&text);
 	return json;
 }

@@ -6,6 +6,7 @@
 #include "queue/reason.h"
 #include "queue/route.h"
 #include "queue/schedule.h"
+#include "queue/steps.h"
 
 #include "lib/base/banned.h"
 
@@ -23,6 +24,15 @@ void queue_put_time(int64_t unix_s, int64_t now, struct buf *b)
 		     tm.tm_year == tm_now.tm_year && tm.tm_yday == tm_now.tm_yday ? "%H:%M" : "%Y-%m-%d %H:%M",
 		     &tm) > 0)
 		buf_puts(b, text);
+}
+
+static void put_through(const struct queue_recipient *r, struct buf *b)
+{
+	if (r->through.len == 0)
+		return;
+	buf_puts(b, " (through ");
+	printable_put(b, r->through);
+	buf_putc(b, ')');
 }
 
 static void put_reason(const struct queue_recipient *r, bool quotes, struct buf *b)
@@ -53,6 +63,7 @@ static void put_unsure(const struct queue_recipient *r, int64_t now, struct buf 
 	printable_put(b, direct ? VIEW("the remote server") : r->route);
 	buf_puts(b, " received the message at ");
 	queue_put_time(r->at, now, b);
+	put_through(r, b);
 	buf_puts(b, unsure ? " and did not answer; a retry may send it twice" : " and has not answered yet");
 }
 
@@ -83,12 +94,18 @@ static void put_state(const struct queue_recipient *r, int64_t now, bool quotes,
 		put_unsure(r, now, b);
 		return;
 	}
+	if (queue_awaits_link(r)) { /* it leaves as soon as the link is back */
+		printable_put(b, r->answer);
+		return;
+	}
 	if (r->state == QUEUE_PENDING && r->at <= now) {
 		buf_puts(b, "due now");
 	} else {
 		buf_puts(b, queue_is_scheduled(r) ? "scheduled for " : words[r->state]);
 		queue_put_time(r->at, now, b);
 	}
+	if (r->state != QUEUE_HELD && r->state != QUEUE_DROPPED)
+		put_through(r, b);
 	if (r->state != QUEUE_SENT && r->state != QUEUE_DROPPED)
 		put_reason(r, quotes, b);
 }

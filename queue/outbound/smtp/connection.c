@@ -11,6 +11,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
 #include "lib/net/dial.h"
+#include "queue/answer.h"
 
 #include "lib/base/banned.h"
 
@@ -28,6 +29,7 @@ struct call {
 	struct smtp_client *client;
 	struct tls *tls;
 	int fd;
+	struct peer_socket *peer; /* owns `fd`; NULL: this node has connected */
 	struct buf in, out;
 	size_t sent; /* bytes of `out`, without TLS */
 	uint64_t progress;
@@ -203,6 +205,11 @@ static struct view source_of(int fd, struct sockaddr_storage *room)
 	return view_of(&((struct sockaddr_in6 *)room)->sin6_addr, sizeof(struct in6_addr));
 }
 
+static bool is_call_broken(const struct call *c)
+{
+	return c->peer && atomic_load(&c->peer->is_broken);
+}
+
 /* Tells of the negotiation, after the first message. */
 static void tell_negotiation(struct call *c)
 {
@@ -215,11 +222,13 @@ static void tell_negotiation(struct call *c)
 
 	if (!c->env->negotiated || c->plan->in_the_clear || (trouble && trouble->stage < CLIENT_TLS))
 		return;
+	if (has_failed && answer_awaits_server(view_str(trouble->reply))) /* no fault of the server */
+		return;
 	if (c->tls)
 		result.fault = tls_dial_fault(c->tls, &result.error);
 	if (c->tls && has_failed)
 		result.error = trouble->reply;
-	result.source = source_of(c->fd, &source);
+	result.source = c->peer ? view_of(c->peer->source.at, c->peer->source.len) : source_of(c->fd, &source);
 	c->env->negotiated(c->env->negotiated_ctx, &result);
 }
 
@@ -252,6 +261,11 @@ static bool step(struct call *c, struct failure *why)
 			return false;
 		buf_finish(&c->out); /* the reply may take minutes */
 		c->is_dot_out = ask_for_dot(c);
+		if (is_call_broken(
+			    c)) { /* recording the dot waits for a link that has ended; now nothing is in doubt */
+			c->is_dot_out = false;
+			return false;
+		}
 		if (c->is_dot_out)
 			smtp_client_dot(c->client);
 		else
@@ -282,28 +296,51 @@ static void converse(struct call *c)
 		tell_tls(c);
 	if (c->is_idle || is_over(c))
 		return;
+	if (is_call_broken(c) && c->is_dot_out)
+		(void)fail_with(&why, FAIL_LATER, "the connection to %s was lost", c->plan->through->name);
+	else if (is_call_broken(c))
+		(void)fail_with(&why, FAIL_LATER, ANSWER_AWAITS_SERVER "%s: the connection to it was lost",
+				c->plan->through->name);
 	smtp_client_lost(c->client, why.text);
 	(void)is_over(c);
 }
 
+static bool connect_directly(struct call *c, struct failure *why)
+{
+	const int yes = 1, unsent_max = UNSENT_MAX;
+
+	trace_printf(c->env->stories, c->env->id, "connecting to %s", c->plan->to.text);
+	if (dial_by_policy(&c->env->dial, &c->plan->to, &c->fd, why) != FAIL_NONE)
+		return false;
+	/* Otherwise the dot waits 40 ms for the server's delayed ACK of the message. */
+	(void)setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
+	(void)setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(unsent_max));
+	return true;
+}
+
+static bool connect_through_peer(struct call *c, struct failure *why)
+{
+	const struct connection_plan *plan = c->plan;
+
+	trace_printf(c->env->stories, c->env->id, "connecting to %s through %s", plan->to.text, plan->through->name);
+	c->peer = through_peer_connect(c->env->through_peer, plan->through, &plan->to, why);
+	c->fd = c->peer ? c->peer->fd : -1;
+	return c->peer != NULL;
+}
+
 struct call *connection_open(const struct connection_env *w, const struct connection_plan *plan, struct failure *why)
 {
-	struct call *c;
-	int fd, yes = 1, unsent_max = UNSENT_MAX;
+	struct call *c = mem_zalloc(sizeof(*c));
 
-	trace_printf(w->stories, w->id, "connecting to %s", plan->to.text);
-	if (dial_by_policy(&w->dial, &plan->to, &fd, why) != FAIL_NONE)
-		return NULL;
-	/* Otherwise the dot waits 40 ms for the server's delayed ACK of the message. */
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(unsent_max));
-	c = mem_zalloc(sizeof(*c));
 	c->env = w;
 	c->plan = plan;
-	c->fd = fd;
+	if (!(plan->through ? connect_through_peer(c, why) : connect_directly(c, why))) {
+		mem_free(c);
+		return NULL;
+	}
 	arena_init(&c->arena);
 	c->settings = (struct smtp_client_settings){
-		.hostname = w->hostname,
+		.hostname = c->peer ? c->peer->name : w->hostname,
 		.starttls = plan->needs_tls      ? CLIENT_TLS_MUST
 			    : plan->in_the_clear ? CLIENT_TLS_NEVER
 						 : CLIENT_TLS_MAY,
@@ -325,6 +362,8 @@ bool connection_send(struct call *c, const struct connection_env *w, const struc
 {
 	c->env = w;
 	c->plan = plan;
+	if (c->peer && w->peer_source)
+		*w->peer_source = c->peer->source;
 	smtp_client_send(c->client, mail);
 	converse(c);
 	if (!c->is_used)
@@ -345,7 +384,10 @@ void connection_close(struct call **at)
 	(void)push(c, NULL); /* QUIT, if the socket accepts it now */
 	smtp_client_destroy(&c->client);
 	tls_destroy(&c->tls);
-	(void)close(c->fd);
+	if (c->peer)
+		peer_socket_close(&c->peer);
+	else
+		(void)close(c->fd);
 	buf_finish(&c->in);
 	buf_finish(&c->out);
 	arena_finish(&c->arena);

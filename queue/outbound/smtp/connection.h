@@ -7,11 +7,13 @@
 #include "lib/net/dial.h"
 #include "lib/net/tls.h"
 #include "queue/outbound/smtp/smtp_client.h"
+#include "queue/outbound/smtp/through_peer.h"
 #include "replicate/cluster/trace.h"
 
 /* The server to connect to, and what is required of it. */
 struct connection_plan {
 	struct host_port to;
+	const struct through_server *through; /* makes the connection; NULL: this node does */
 	struct tls_demand tls;
 	bool needs_tls;             /* else TLS is opportunistic and unauthenticated */
 	bool tls_at_once;           /* implicit TLS, without STARTTLS */
@@ -34,9 +36,11 @@ struct connection_env {
 	struct clock *clock;
 	struct tls_context *tls; /* tls_dial_context */
 	struct dial_policy dial; /* its cancel_fd also ends open connections */
-	struct stories *stories; /* receives trace events */
-	struct view id;          /* the message's id in the trace */
-	int64_t deadline_ms;     /* steady: ends the session, if it comes before SMTP's own timeouts; 0: none */
+	struct through_peer *through_peer;
+	struct source_bytes *peer_source; /* receives the source address of each session through a peer; or NULL */
+	struct stories *stories;          /* receives trace events */
+	struct view id;                   /* the message's id in the trace */
+	int64_t deadline_ms; /* steady: ends the session, if it comes before SMTP's own timeouts; 0: none */
 	/* Called before the final dot, after which the server may have the message.  Returns whether to send the
 	 * dot. */
 	bool (*may_end)(void *ctx);

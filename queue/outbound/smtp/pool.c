@@ -50,6 +50,7 @@ static void put_key(const struct connection_plan *plan, struct buf *key)
 {
 	buf_printf(key, "%s %d %d %d %d %d %.*s\n", plan->to.text, plan->needs_tls, plan->tls_at_once,
 		   plan->in_the_clear, plan->is_here, (int)plan->tls.trust, VIEW_FMT(plan->tls.name));
+	buf_printf(key, "%s\n", plan->through ? node_hex(&plan->through->id).s : "");
 	buf_put(key, plan->user);
 	buf_putc(key, '\0');
 	buf_put(key, plan->password);
@@ -270,7 +271,8 @@ void pool_send(struct connection_pool *all, const struct connection_env *w, cons
 		if (!l->call)
 			l->call = connection_open(w, plan, &why);
 		else
-			trace_printf(w->stories, w->id, "over the open connection to %s", plan->to.text);
+			trace_printf(w->stories, w->id, "over the open connection to %s%s%s", plan->to.text,
+				     plan->through ? " through " : "", plan->through ? plan->through->name : "");
 		l->mails++;
 		if (l->call)
 			is_usable = connection_send(l->call, w, plan, mail);
