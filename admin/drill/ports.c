@@ -6,72 +6,17 @@
 #include "admin/remote/tasks.h"
 #include "conf/conf.h"
 #include "lib/base/json_get.h"
-#include "lib/base/resumable.h"
 #include "queue/outbound/port_check.h"
 
 #include "lib/base/banned.h"
 
-#define CHECKS_AT_ONCE 16u /* ours: well below the default of limits.connections_address */
-#define FIX_PORT       "check the listener, the firewall and the address record"
+#define FIX_PORT "check the listener, the firewall and the address record"
 
 /* Checking. -------------------------------------------------------------------------------------------------------- */
 
-struct port_checks {
-	const struct node_host *host;
-	const json_t *ports;
-	json_t *results; /* the fibers share one thread */
-
-	pthread_mutex_t lock;
-	struct fiber_cond ended;
-	unsigned n_running; /* under the lock */
-};
-
-static void run_checks(void *checks)
-{
-	const struct dial_policy policy = { .cancel_fd = -1 };
-	struct port_checks *c = checks;
-
-	for (size_t i;
-	     (i = json_array_size(c->results)) < json_array_size(c->ports) && !node_host_is_draining(c->host);) {
-		const json_t *port = json_array_get(c->ports, i);
-		struct host_port to;
-
-		(void)json_array_append_new(c->results, json_null());
-		if (host_port_read(json_get_text(port, "to"), &to, NULL) == FAIL_NONE)
-			(void)json_array_set_new(c->results, i,
-						 port_check(&policy, &to, json_get_string(port, "service"),
-							    json_get_text(port, "name")));
-	}
-	pthread_mutex_lock(&c->lock);
-	c->n_running--;
-	fiber_cond_signal(&c->ended);
-	pthread_mutex_unlock(&c->lock);
-}
-
-static void await_checks(void *checks)
-{
-	struct port_checks *c = checks;
-
-	pthread_mutex_lock(&c->lock);
-	while (c->n_running > 0)
-		(void)fiber_cond_wait(&c->ended, &c->lock, FIBER_FOREVER);
-	pthread_mutex_unlock(&c->lock);
-}
-
 enum fail task_drill_ports(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
-	struct port_checks c = { ctx->host, request, json_array(), PTHREAD_MUTEX_INITIALIZER,
-				 .n_running = CHECKS_AT_ONCE };
-	struct fiber_loop *loop = fiber_loop_create("drill");
-
-	(void)why;
-	for (unsigned i = 0; i < CHECKS_AT_ONCE; i++)
-		fiber_start(loop, run_checks, &c);
-	resumable_wait(await_checks, &c);
-	fiber_loop_destroy(&loop);
-	pthread_mutex_destroy(&c.lock);
-	*answer = c.results;
-	return FAIL_NONE;
+	return port_check_all(ctx->host, request, answer, why);
 }
 
 /* Where an address leads. ------------------------------------------------------------------------------------------ */

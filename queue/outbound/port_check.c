@@ -2,12 +2,14 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "lib/base/clock_steady.h"
 #include "lib/base/json_get.h"
 #include "lib/base/json_make.h"
+#include "lib/base/resumable.h"
 #include "lib/net/tls.h"
 #include "replicate/cluster/host.h"
 
@@ -16,6 +18,8 @@
 #define DIALOGUE_TIMEOUT_MS 20000 /* ours, like the next two */
 #define GREETING_TIMEOUT_MS 5000
 #define REPLY_LINE_MAX      4096u /* bytes */
+#define CHECKS_AT_ONCE      16u   /* ours: well below the default of limits.connections_address */
+#define SHUTDOWN_POLL_MS    200
 #define STEPS_MAX           4u
 #define NO_TLS              STEPS_MAX
 #define EHLO                "EHLO drill.invalid\r\n"
@@ -27,6 +31,7 @@ static const struct dialogue {
 		const char *command, *reply; /* how the reply's last line begins */
 	} steps[STEPS_MAX];
 } dialogues[] = {
+	{ PORT_CHECK_CONNECT, NO_TLS, {} },
 	{ PORT_CHECK_GREETING, NO_TLS, { { "", "220" }, { "QUIT\r\n", "221" } } },
 	{ "smtp", 3, { { "", "220" }, { EHLO, "250" }, { "STARTTLS\r\n", "220" }, { "QUIT\r\n", "221" } } },
 	{ "submission", 3, { { "", "220" }, { EHLO, "250" }, { "STARTTLS\r\n", "220" }, { "QUIT\r\n", "221" } } },
@@ -143,6 +148,8 @@ static void converse(struct checked_port *p, const struct dialogue *d, struct vi
 		if (i == d->tls_from)
 			start_tls(p, name);
 		take_step(p, &d->steps[i]);
+		if (i == 0 && p->line.len > 0)
+			(void)json_object_set_new(result, "replied", json_true());
 		if (i == 0 && is_usable(p))
 			set_text(result, "greeting", buf_view(&p->line));
 	}
@@ -174,7 +181,7 @@ json_t *port_check(const struct dial_policy *policy, const struct host_port *to,
 {
 	const struct dialogue *d = find_dialogue(service);
 	json_t *result = json_object();
-	struct checked_port p = { .cancel_fd = -1, .timeout_ms = DIALOGUE_TIMEOUT_MS };
+	struct checked_port p = { .cancel_fd = policy->cancel_fd, .timeout_ms = DIALOGUE_TIMEOUT_MS };
 	struct failure why;
 
 	if (!d || name.len == 0)
@@ -185,6 +192,79 @@ json_t *port_check(const struct dial_policy *policy, const struct host_port *to,
 		converse(&p, d, name, result);
 	set_text(result, "error", without_address(&p.failure, to));
 	return result;
+}
+
+struct port_checks {
+	const struct node_host *host;
+	struct dial_policy policy;
+	const json_t *ports;
+	json_t *results; /* the fibers share one thread */
+
+	pthread_mutex_t lock;
+	struct fiber_cond ended;
+	unsigned n_running; /* under the lock */
+};
+
+static void run_checks(void *checks)
+{
+	struct port_checks *c = checks;
+
+	for (size_t i; (i = json_array_size(c->results)) < json_array_size(c->ports);) {
+		const json_t *port = json_array_get(c->ports, i);
+		struct host_port to;
+
+		(void)json_array_append_new(c->results, json_null());
+		if (host_port_read(json_get_text(port, "to"), &to, NULL) == FAIL_NONE)
+			(void)json_array_set_new(c->results, i,
+						 port_check(&c->policy, &to, json_get_string(port, "service"),
+							    json_get_text(port, "name")));
+	}
+	pthread_mutex_lock(&c->lock);
+	c->n_running--;
+	fiber_cond_signal(&c->ended);
+	pthread_mutex_unlock(&c->lock);
+}
+
+static void await_checks(void *checks)
+{
+	struct port_checks *c = checks;
+
+	pthread_mutex_lock(&c->lock);
+	while (c->n_running > 0) {
+		if (node_host_is_draining(c->host))
+			(void)eventfd_write(c->policy.cancel_fd, 1);
+		(void)fiber_cond_wait(&c->ended, &c->lock, clock_system_steady_ms() + SHUTDOWN_POLL_MS);
+	}
+	pthread_mutex_unlock(&c->lock);
+}
+
+enum fail port_check_all(const struct node_host *host, const json_t *ports, json_t **results, struct failure *why)
+{
+	const unsigned n_fibers =
+		json_array_size(ports) < CHECKS_AT_ONCE ? (unsigned)json_array_size(ports) : CHECKS_AT_ONCE;
+	struct port_checks c = { .host = host,
+				 .policy.cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+				 .ports = ports,
+				 .lock = PTHREAD_MUTEX_INITIALIZER,
+				 .n_running = n_fibers };
+	struct fiber_loop *loop;
+
+	if (c.policy.cancel_fd < 0)
+		return fail_errno(why, errno, "eventfd");
+	c.results = json_array();
+	loop = fiber_loop_create("port-checks");
+	for (unsigned i = 0; i < n_fibers; i++)
+		fiber_start(loop, run_checks, &c);
+	resumable_wait(await_checks, &c);
+	fiber_loop_destroy(&loop);
+	pthread_mutex_destroy(&c.lock);
+	(void)close(c.policy.cancel_fd);
+	if (node_host_is_draining(host)) {
+		json_decref(c.results);
+		return fail_with(why, FAIL_LATER, "this node is shutting down");
+	}
+	*results = c.results;
+	return FAIL_NONE;
 }
 
 /* Returns the shortest dialogue with a service whose greeting names the host; NULL for other services. */
