@@ -12,6 +12,7 @@
 #include "node/delivery/quota_check.h"
 #include "node/delivery/submit.h"
 #include "node/delivery/submit_convert.h"
+#include "node/jobs/ability_watch.h"
 #include "node/urlauth.h"
 #include "smtpd/verify.h"
 
@@ -258,6 +259,8 @@ static void create(struct conn *c)
 	c->smtp = smtp_session_create(&c->settings->smtp, &c->smtp_host, &peer, n->clock, n->rng);
 	if (peer.submission)
 		smtp_session_set_placer(c->smtp, place_mail);
+	if (c->kind == LISTEN_SMTP)
+		ability_watch_note_client(n->host, peer.address, c->stream.fd);
 	smtp_session_greet(c->smtp, &c->out);
 }
 

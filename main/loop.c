@@ -23,6 +23,7 @@
 #include "node/http/jmap_accounts.h"
 #include "node/http/jmap_events.h"
 #include "node/http/pages.h"
+#include "node/jobs/ability_watch.h"
 #include "node/jobs/indexing.h"
 #include "node/jobs/maintenance.h"
 #include "node/jobs/waking.h"
@@ -91,6 +92,7 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 			jmap_events_note_grants(w->node->jmap_events);
 		}
 		settings_note(serving_of(w->node->host), keeper_user(k), h);
+		ability_watch_note_account(serving_of(w->node->host)->abilities, keeper_user(k), h);
 		health_monitor_note_account(w->node->host->health, keeper_user(k), h);
 		push_note(w->node->push, keeper_user(k), keeper_shown(k));
 		upkeep_look(w->node->upkeep, keeper_user(k), h, &w->source);

@@ -16,6 +16,7 @@ struct serving { /* the node, and what only its main thread touches */
 	const char *conf_path;
 	const struct conf *conf;        /* as it was at the start */
 	struct live_settings *settings; /* any thread (settings.h) */
+	struct ability_watch *abilities;
 	struct forgetting *forgetting;
 	struct label_keys *label_keys; /* queue/outbound/label_keys.h */
 	struct message_ids *purged;    /* since the start; any thread */

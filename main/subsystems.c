@@ -37,6 +37,7 @@
 #include "node/http/relay.h"
 #include "node/http/session_keys.h"
 #include "node/http/upstreams.h"
+#include "node/jobs/ability_watch.h"
 #include "node/jobs/forgetting.h"
 #include "node/jobs/indexing.h"
 #include "node/jobs/maintenance.h"
@@ -354,6 +355,18 @@ static void destroy_replication(struct node *n)
 	peer_lag_destroy(&n->lag);
 }
 
+/* The servers' abilities. ------------------------------------------------------------------------------------------ */
+
+static void create_abilities(struct node *n)
+{
+	serving_of_node(n)->abilities = ability_watch_create(n->host);
+}
+
+static void destroy_abilities(struct node *n)
+{
+	ability_watch_destroy(&serving_of_node(n)->abilities);
+}
+
 /* The search index. ------------------------------------------------------------------------------------------------ */
 
 static void create_search(struct node *n)
@@ -628,6 +641,7 @@ static subsystem_function *const subsystems[][SUBSYSTEM_STEPS] = {
 	  [SUBSYSTEM_DRAIN] = drain_replication,
 	  [SUBSYSTEM_STOP] = stop_replication,
 	  [SUBSYSTEM_DESTROY] = destroy_replication },
+	{ [SUBSYSTEM_CREATE] = create_abilities, [SUBSYSTEM_DESTROY] = destroy_abilities },
 	{ [SUBSYSTEM_CREATE] = create_search, [SUBSYSTEM_STOP] = stop_search, [SUBSYSTEM_CLOSE] = close_search },
 	{ [SUBSYSTEM_CREATE] = create_push, [SUBSYSTEM_STOP] = stop_push, [SUBSYSTEM_CLOSE] = close_push },
 	{ [SUBSYSTEM_CREATE] = create_delivery, [SUBSYSTEM_DESTROY] = destroy_delivery },

@@ -3,21 +3,24 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <utlist.h>
 
 #include "lib/base/mem.h"
+#include "lib/base/periodic.h"
+#include "mailbox/table.h"
 
 #include "lib/base/banned.h"
 
 struct server_abilities {
-	struct server_abilities *next;
 	struct node_id id;
 	struct abilities abilities;
 };
 
 struct ability_table {
-	pthread_mutex_t lock; /* protects `servers` */
+	pthread_mutex_t lock; /* protects the next two */
 	struct server_abilities *servers;
+	size_t n_servers;
+	atomic_bool is_checked;
+	struct periodic *job;
 	_Atomic int64_t noted_s[EVIDENCE_KINDS];
 };
 
@@ -55,57 +58,59 @@ void ability_table_destroy(struct ability_table **at)
 	if (!t)
 		return;
 	*at = NULL;
-	for (struct server_abilities *s = t->servers, *next; s; s = next) {
-		next = s->next;
-		mem_free(s);
-	}
+	mem_free(t->servers);
 	pthread_mutex_destroy(&t->lock);
 	mem_free(t);
-}
-
-/* The caller has the lock. */
-static struct server_abilities *find_server(const struct ability_table *t, const struct node_id *id)
-{
-	struct server_abilities *s = t->servers;
-
-	while (s && !node_id_equal(&s->id, id))
-		s = s->next;
-	return s;
 }
 
 struct abilities ability_table_get(struct ability_table *t, const struct node_id *server)
 {
 	struct abilities found = {};
-	const struct server_abilities *s;
 
 	if (!t)
 		return found;
 	pthread_mutex_lock(&t->lock);
-	s = find_server(t, server);
-	if (s)
-		found = s->abilities;
+	for (size_t i = 0; i < t->n_servers; i++)
+		if (node_id_equal(&t->servers[i].id, server))
+			found = t->servers[i].abilities;
 	pthread_mutex_unlock(&t->lock);
 	return found;
 }
 
-void ability_table_set(struct ability_table *t, const struct node_id *server, struct abilities a)
+void ability_table_load(struct ability_table *t, const struct table_records *records)
 {
-	struct server_abilities *s;
+	struct server_abilities *servers = mem_array(records->n + 1, sizeof(servers[0]));
+	size_t n = 0;
 
+	for (size_t i = 0; i < records->n; i++)
+		if (node_id_of_hex(records->at[i]->name, &servers[n].id))
+			servers[n++].abilities = abilities_of_record(records->at[i]);
 	pthread_mutex_lock(&t->lock);
-	s = find_server(t, server);
-	if (!s) {
-		s = mem_zalloc(sizeof(*s));
-		s->id = *server;
-		LL_PREPEND(t->servers, s);
-	}
-	s->abilities = a;
+	mem_free(t->servers);
+	t->servers = servers;
+	t->n_servers = n;
 	pthread_mutex_unlock(&t->lock);
+}
+
+bool ability_table_is_checked(struct ability_table *t)
+{
+	return t && atomic_load(&t->is_checked);
+}
+
+void ability_table_set_checked(struct ability_table *t)
+{
+	atomic_store(&t->is_checked, true);
+}
+
+void ability_table_set_job(struct ability_table *t, struct periodic *job)
+{
+	t->job = job;
 }
 
 void ability_table_note(struct ability_table *t, enum ability_evidence kind, int64_t now_s)
 {
-	atomic_store(&t->noted_s[kind], now_s);
+	if (atomic_exchange(&t->noted_s[kind], now_s) != now_s && t->job)
+		periodic_wake(t->job);
 }
 
 int64_t ability_table_noted_s(struct ability_table *t, enum ability_evidence kind)

@@ -9,6 +9,11 @@
 #include "mailbox/nodes.h"
 #include "mailbox/record.h"
 
+#define DNS_NODES_TABLE VIEW(".dns-nodes") /* a record for each server, by id: its public address and abilities */
+
+struct periodic;
+struct table_records;
+
 enum ability { ABILITY_UNKNOWN, ABILITY_YES, ABILITY_NO };
 
 struct abilities {
@@ -28,16 +33,24 @@ struct ability_table;
 struct ability_table *ability_table_create(void);
 void ability_table_destroy(struct ability_table **t);
 struct abilities ability_table_get(struct ability_table *t, const struct node_id *server);
-void ability_table_set(struct ability_table *t, const struct node_id *server, struct abilities a);
+/* Replaces the whole copy with these records of `.dns-nodes`. */
+void ability_table_load(struct ability_table *t, const struct table_records *records);
+
+/* True once this node has tested its own abilities with another server since startup, and the copy has the result; or
+ * if it has nothing to test.  Until then, "unknown" may change within seconds.  False on a cluster's only server. */
+bool ability_table_is_checked(struct ability_table *t);
+void ability_table_set_checked(struct ability_table *t);
 
 /* What real mail has shown of this node's own abilities. */
 enum ability_evidence {
 	EVIDENCE_GREETED,      /* port 25 of another host has greeted this node directly */
 	EVIDENCE_PEER_REACHED, /* a peer has reached an MX host that this node had just failed to reach */
-	EVIDENCE_CONNECTED,    /* a public address that is no member's has connected to its SMTP port */
+	EVIDENCE_CONNECTED,    /* a public address of another network has connected to its SMTP port */
 	EVIDENCE_KINDS,
 };
 
+/* Has ability_table_note wake the job, at most once a second for each kind.  Call it before any thread notes. */
+void ability_table_set_job(struct ability_table *t, struct periodic *job);
 void ability_table_note(struct ability_table *t, enum ability_evidence kind, int64_t now_s);
 /* Returns when that was last noted since startup, in seconds since 1970; 0: never. */
 int64_t ability_table_noted_s(struct ability_table *t, enum ability_evidence kind);

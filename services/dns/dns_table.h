@@ -4,10 +4,10 @@
 #define SERVICES_DNS_DNS_TABLE_H
 
 #include "lib/dnspublish/plan.h"
+#include "replicate/cluster/abilities.h"
 #include "services/system/cluster_table.h"
 
-#define DNS_TABLE       VIEW(".dns")       /* a record for each domain, in ASCII */
-#define DNS_NODES_TABLE VIEW(".dns-nodes") /* a record for each node that can keep records up to date, by id */
+#define DNS_TABLE VIEW(".dns")       /* a record for each domain, in ASCII */
 /* In a record of DNS_NODES_TABLE; "yes": the server is being replaced, and its addresses are to leave `client_host`. */
 #define DNS_UNLISTED_KEY "unlisted"
 
