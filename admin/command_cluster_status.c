@@ -1,4 +1,5 @@
 /* admin/command_cluster_status.c - the nodes of the cluster, and how far they are. */
+#include "admin/commands/cluster/ability_status.h"
 #include "admin/commands/cluster/hold.h"
 #include "mailbox/users/user_names.h"
 #include "admin/backup/state.h"
@@ -32,6 +33,7 @@ struct cluster {
 	size_t n_members;
 	struct backups backups; /* if there are any */
 	bool has_backups;
+	json_t *abilities; /* ability_status.h */
 	bool verbose;
 };
 
@@ -92,6 +94,7 @@ static void gather(struct cluster *c)
 	if (c->compares)
 		in_step_compare(h, c->health.peers, c->health.n_peers, &c->step);
 	c->has_backups = backups_read(c->ctx->host, &c->backups, &why) == FAIL_NONE; /* a laptop does not know */
+	c->abilities = ability_status_json(h, c->health.directory);
 	n = directory_count(c->health.directory, DIRECTORY_NODES);
 	c->members = mem_array(n + 1, sizeof(c->members[0]));
 	for (size_t i = 0; i < n; i++) {
@@ -113,6 +116,7 @@ static void finish(struct cluster *c)
 		backups_finish(&c->backups);
 	for (size_t i = 0; i < c->n_members; i++)
 		json_decref(c->members[i].report);
+	json_decref(c->abilities);
 	in_step_finish(&c->step);
 	health_finish(&c->health);
 	mem_free(c->members);
@@ -430,6 +434,7 @@ static void text_cluster(const struct cluster *c)
 	text_table(c);
 	text_notes(c);
 	text_step(c);
+	ability_status_print(c->ctx, c->health.directory, c->abilities);
 	placement_status_print(c->ctx, c->health.directory);
 	command_out(c->ctx, "Mail is stored in format %u.\n", FORMAT_MAX);
 	text_versions(c);
@@ -538,6 +543,7 @@ static json_t *json_member(const struct cluster *c, const struct member *m)
 	set(json, "users", m->node.n_grants > 0 ? json_grants(c->health.directory, m->node.record) : json_null());
 	set(json, "link", m->peer ? json_peer(m->peer) : json_null());
 	set(json, "in_step", c->compares && !m->self ? json_boolean(in_step_with(&c->step, &m->node.id)) : json_null());
+	set(json, "abilities", json_pack("O?", json_object_get(c->abilities, node_hex(&m->node.id).s)));
 	set(json, "trouble", health_sentence_json(find_error(c, m)));
 	set(json, "version", json_pack("s?", reported(m, "version")));
 	set(json, "commit", json_pack("s?", reported(m, "commit")));

@@ -40,6 +40,7 @@ void health_check_late_mail(struct health *h); /* late_mail.c */
 void health_check_sealing(struct health *h);   /* sealing.c */
 void health_check_ldap(struct health *h);      /* ldap.c */
 void health_check_peers(struct health *h);     /* cluster.c */
+void health_check_abilities(struct health *h); /* abilities.c; after health_check_queue */
 void health_check_backups(struct health *h);   /* backup.c */
 
 /* Reports those of `names`, separated by spaces, that the administrator's own certificate lacks. */

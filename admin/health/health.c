@@ -133,6 +133,8 @@ static const struct {
 	[HEALTH_LAPTOP_OF_LEAVER] = { "laptop-of-leaver", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_MAIL_STRANDED] = { "mail-stranded", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LIMITS_DIFFER] = { "limits-differ", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_CANNOT_RECEIVE] = { "cannot-receive", HEALTH_ERROR, HEALTH_OF_CLUSTER },
+	[HEALTH_CANNOT_SEND] = { "cannot-send", HEALTH_ERROR, HEALTH_OF_CLUSTER },
 	[HEALTH_BACKUP_NONE] = { "backup-none", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_BACKUP_FAILED] = { "backup-failed", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_BACKUP_LATE] = { "backup-late", HEALTH_ERROR, HEALTH_OF_CLUSTER },
@@ -144,7 +146,7 @@ static void (*const directory_checks[])(struct health *h) = {
 	health_check_setup,    health_check_directory, health_check_queue,     health_check_relays,
 	health_check_maildrop, health_check_migration, health_check_peers,     health_check_backups,
 	health_check_dns,      health_check_webhooks,  health_check_reports,   health_check_dns_upkeep,
-	health_check_sealing,  health_check_missing,   health_check_late_mail,
+	health_check_sealing,  health_check_missing,   health_check_late_mail, health_check_abilities,
 };
 
 const char *health_severity_name(enum health_severity s)
