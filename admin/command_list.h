@@ -241,6 +241,8 @@
 	OPTION(OPTION_SITE_DRAIN, "--drain", NULL, "if this server has to stay, let it keep no mailboxes") \
 	OPTION(OPTION_SITE_SKIP, "--skip", "STEP", "go on without what that step waits for", FIELD(skip), .once = true) \
 	OPTION(OPTION_SITE_CANCEL, "--cancel", NULL, "end the move; both servers stay in the cluster") \
+	OPTION(OPTION_NO_SPOOL, "--no-spool", NULL, "defer mail while its holders are unreachable") \
+	OPTION(OPTION_SPOOL, "--spool", NULL, "accept and spool such mail again (the default)") \
 	OPTION(OPTION_NO_WAIT, "--no-wait", NULL, "return at once; the moves continue in the background") \
 	OPTION(OPTION_ASK, COMMAND_ASK, NULL, NULL)
 

@@ -49,7 +49,7 @@ static enum fail check_recipient(struct conn *c, struct view address, unsigned *
 		return submit_check_recipient(n, address, mailboxes, why);
 	if (c->kind == LISTEN_SMTP && strangers_send_too_much(n, view_str(c->address)))
 		return fail_with(why, FAIL_LATER, "too many messages from %s within an hour", c->address);
-	f = deliver_check(n, address, mailboxes, why);
+	f = deliver_check_inbound(n, address, mailboxes, why);
 	note_refusal(c, f);
 	return f;
 }

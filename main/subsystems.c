@@ -64,6 +64,7 @@
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/pass_node.h"
 #include "replicate/cluster/sealed_users.h"
+#include "replicate/cluster/spooling.h"
 #include "replicate/cluster/user_address.h"
 #include "replicate/cluster/user_stats.h"
 #include "replicate/projections.h"
@@ -150,12 +151,17 @@ static void destroy_bucket(struct node *n)
 
 /* The message trace and the statistics. ---------------------------------------------------------------------------- */
 
+static bool is_trace_private(void *host, const struct msgtrace_entry *entry)
+{
+	return spooling_is_refused_here(host) || sealed_users_are_traced(host, entry);
+}
+
 static void create_trace(struct node *n)
 {
 	n->msgtrace =
 		msgtrace_create(n->host->data, n->clock, n->host->trust, settings_trace_limits(serving_of_node(n)));
 	n->host->msgtrace = n->msgtrace;
-	msgtrace_set_privacy(n->msgtrace, sealed_users_are_traced, n->host);
+	msgtrace_set_privacy(n->msgtrace, is_trace_private, n->host);
 	stats_start(n->host);
 }
 

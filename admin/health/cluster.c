@@ -6,6 +6,7 @@
 #include "mailbox/thin/leaver.h"
 #include "mailbox/users/placement.h"
 #include "replicate/cluster/pass.h"
+#include "replicate/cluster/spooling.h"
 #include "replicate/cluster/stranded.h"
 #include "services/system/node_report.h"
 
@@ -84,6 +85,33 @@ static void check_passing(struct health *h, const struct peer_status *p)
 					 "%s is connected, but sessions and mail cannot be passed to it: %s", p->name,
 					 why.text),
 			   "check its load, and that firewalls and tunnels allow many connections to the peer port");
+}
+
+static bool holds_deferred_user(const struct health *h, const struct node_id *server)
+{
+	for (size_t i = 0; i < directory_count(h->directory, DIRECTORY_USERS); i++) {
+		const struct view user = directory_record(h->directory, DIRECTORY_USERS, i)->name;
+
+		if (placement_role(h->directory, server, user) == PLACEMENT_HOLDER &&
+		    spooling_defers(h->host, h->directory, user))
+			return true;
+	}
+	return false;
+}
+
+static void check_deferring(struct health *h, const struct peer_status *p, const struct directory_node *member)
+{
+	if (p->connected || !directory_node_is_server(member) || health_is_laptop(h) ||
+	    placement_may_spool(h->directory) || !holds_deferred_user(h, &p->id))
+		return;
+	health_fix(h,
+		   health_report(h, HEALTH_MAIL_DEFERRED, view_str(node_hex(&p->id).s),
+				 "%s answers mail for the users of %s with 451, because the two are not connected, and "
+				 "spooling is off",
+				 h->host->name, p->name),
+		   "reconnect %s; most senders give up after five days.  To accept and spool the mail meanwhile, run "
+		   "`cluster drain --spool` for the drained server",
+		   p->name);
 }
 
 static void check_renumbering(struct health *h)
@@ -317,6 +345,7 @@ void health_check_peers(struct health *h)
 		check_link(h, p, &member);
 		check_late(h, p, &member);
 		check_passing(h, p);
+		check_deferring(h, p, &member);
 		check_prefetch(h, p);
 		check_postponed(h, p);
 		check_leaver(h, p, &member);

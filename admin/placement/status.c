@@ -108,10 +108,11 @@ static const char *drain_state(const struct server_census *s)
 
 static json_t *json_server(const struct server_census *s)
 {
-	return json_pack("{s:o, s:s, s:I, s:I, s:I, s:s?, s:o}", "name", json_make_text(s->node.name), "id",
+	return json_pack("{s:o, s:s, s:I, s:I, s:I, s:s?, s:o, s:b}", "name", json_make_text(s->node.name), "id",
 			 node_hex(&s->node.id).s, "users", (json_int_t)s->users, "incoming", (json_int_t)s->incoming,
 			 "sole", (json_int_t)s->sole, "drain", drain_state(s), "remaining",
-			 s->has_answered ? json_integer(s->copies.accounts) : json_null());
+			 s->has_answered ? json_integer(s->copies.accounts) : json_null(), "spool",
+			 !placement_refuses_spool(&s->node));
 }
 
 json_t *placement_status_json(struct node_host *h, const struct directory *d)
@@ -144,6 +145,8 @@ static void put_server(struct buf *b, const struct server_census *s)
 		buf_printf(b, "; it is %s", drain);
 	if (s->copies.accounts > 0)
 		buf_printf(b, " (accounts left: %lld)", (long long)s->copies.accounts);
+	if (placement_refuses_spool(&s->node))
+		buf_puts(b, ", and no mail is spooled");
 	buf_puts(b, ".\n");
 }
 

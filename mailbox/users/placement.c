@@ -93,6 +93,24 @@ bool placement_accepts(const struct directory_node *n)
 	return directory_node_is_server(n) && placement_drain(n) == DRAIN_NONE;
 }
 
+static bool refuses_spool(const struct record *node)
+{
+	return record_has(node, SPOOL_KEY, VIEW("no")) && is_server(node) && drain_of(node) != DRAIN_NONE;
+}
+
+bool placement_refuses_spool(const struct directory_node *n)
+{
+	return refuses_spool(n->record);
+}
+
+bool placement_may_spool(const struct directory *d)
+{
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		if (refuses_spool(directory_record(d, DIRECTORY_NODES, i)))
+			return false;
+	return true;
+}
+
 /* True if `all` includes this server.  A drained one counts again when no other is left. */
 static bool is_among_all(const struct directory *d, const struct record *server)
 {

@@ -5,6 +5,7 @@
  *                           move-to ID ID        the holders that it is to get, while they copy it; may be `all`
  *                           each-guest NAME      a user with whom it shares a mailbox
  *     nodes/0f3a…           drain started|done   it gets no more users; once done, `all` does not include it
+ *                           spool no             only with `drain`: no mail for a user may wait on its disk
  *
  * Each list is one line, so a merge chooses one list and never leaves it empty.  Placement concerns servers only: a
  * limited node holds its granted users, a thin full node holds all, and every full node holds the system account.
@@ -22,6 +23,7 @@
 #define MOVE_KEY      "move-to"
 #define GUEST_KEY     "each-guest"
 #define DRAIN_KEY     "drain"
+#define SPOOL_KEY     "spool"
 #define PLACEMENT_ALL "all"
 
 /* A node replicates an account (directory_holds) in any role but the first. */
@@ -53,6 +55,10 @@ enum placement_drain { DRAIN_NONE, DRAIN_STARTED, DRAIN_DONE };
 enum placement_drain placement_drain(const struct directory_node *n);
 /* True if users may be placed on the node: it is a server, and not drained. */
 bool placement_accepts(const struct directory_node *n);
+/* True if the node is a drained server with `spool no`. */
+bool placement_refuses_spool(const struct directory_node *n);
+/* False if there is such a node.  The spool is in the system account, so what any server spools is on all of them. */
+bool placement_may_spool(const struct directory *d);
 
 /* Calls each() for the accounts in which a node may have another role in `is` than it had in `was`, or at any time in
  * between.  A name may come more than once.  False: that may be so for all accounts; each() was not called. */

@@ -244,20 +244,35 @@ static enum fail check_drain(const struct directory_apply *a, const struct direc
 	return FAIL_NONE;
 }
 
-enum fail directory_node_drain(struct directory_apply *a, struct failure *why)
+/* The choice of spooling lasts for one drain. */
+static enum fail set_drain(struct directory_apply *a, const struct directory_node *n, struct failure *why)
 {
 	static const char *const words[] = { [DRAIN_NONE] = "no", [DRAIN_STARTED] = "started", [DRAIN_DONE] = "done" };
-	struct directory_node n;
 	struct record *r;
-	enum fail f = find_server(a->next, &a->op->id, &n, why);
+	enum fail f = check_drain(a, n, why);
 
-	if (f == FAIL_NONE)
-		f = check_drain(a, &n, why);
 	if (f != FAIL_NONE)
 		return f;
-	buf_printf(&a->subject, "node drain %.*s %s", VIEW_FMT(n.name), words[a->op->drain]);
-	r = record_ref((struct record *)n.record);
+	buf_printf(&a->subject, "node drain %.*s %s", VIEW_FMT(n->name), words[a->op->drain]);
+	r = record_ref((struct record *)n->record);
 	f = replace_record(&r, record_with(r, DRAIN_KEY, view_str(words[a->op->drain]), a->stamp), why);
+	if (f == FAIL_NONE && a->op->drain != DRAIN_DONE)
+		f = drop_line(&r, SPOOL_KEY, why);
 	directory_put(a->next, DIRECTORY_NODES, r);
 	return f;
+}
+
+/* An op that starts a drain may bring the line SPOOL_KEY.  If the drain has begun already, only that line changes. */
+enum fail directory_node_drain(struct directory_apply *a, struct failure *why)
+{
+	struct directory_node n;
+	enum fail f = find_server(a->next, &a->op->id, &n, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	if (a->op->n_lines > 0 && placement_drain(&n) != DRAIN_NONE)
+		buf_printf(&a->subject, "node spool %.*s", VIEW_FMT(n.name));
+	else
+		f = set_drain(a, &n, why);
+	return f == FAIL_NONE ? directory_set_lines(a, view_str(node_hex(&a->op->id).s), why) : f;
 }

@@ -9,8 +9,10 @@ FAIL_CHECK enum fail deliver_check_member(struct node *n, struct failure *why);
 
 /* Whether mail for `address` may come in: smtp_host.recipient. */
 enum fail deliver_check(struct node *n, struct view address, unsigned *mailboxes, struct failure *why);
+/* The same for mail from another server, which keeps it.  FAIL_LATER also if it could be neither stored nor spooled. */
+enum fail deliver_check_inbound(struct node *n, struct view address, unsigned *mailboxes, struct failure *why);
 
-/* The same, and returns where the address leads. */
+/* As deliver_check, and returns where the address leads. */
 FAIL_CHECK enum fail deliver_resolve(struct node *n, const struct directory *dir, struct view address, struct arena *arena,
 				     struct directory_targets *out, struct failure *why);
 /* Whether this node can store the user's mail itself.  FAIL_NOTFOUND: no such user.  FAIL_LATER: it is no holder. */

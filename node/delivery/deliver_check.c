@@ -6,6 +6,7 @@
 #include "queue/outbound/forward.h"
 #include "queue/outbound/postmaster.h"
 #include "replicate/cluster/links.h"
+#include "replicate/cluster/spooling.h"
 
 #include "lib/base/banned.h"
 
@@ -82,6 +83,25 @@ enum fail deliver_check(struct node *n, struct view address, unsigned *mailboxes
 
 	arena_init(&arena);
 	f = deliver_resolve(n, dir, address, &arena, &targets, why);
+	if (f == FAIL_NONE)
+		*mailboxes = targets.n;
+	arena_finish(&arena);
+	directory_unref(&dir);
+	return f;
+}
+
+enum fail deliver_check_inbound(struct node *n, struct view address, unsigned *mailboxes, struct failure *why)
+{
+	struct directory *dir = node_directory(n);
+	struct directory_targets targets;
+	struct arena arena;
+	enum fail f;
+
+	arena_init(&arena);
+	f = deliver_resolve(n, dir, address, &arena, &targets, why);
+	for (unsigned i = 0; f == FAIL_NONE && i < targets.n; i++)
+		if (targets.at[i].user.len > 0 && spooling_defers(n->host, dir, targets.at[i].user))
+			f = fail_with(why, FAIL_LATER, "the server that holds the mailbox is not connected");
 	if (f == FAIL_NONE)
 		*mailboxes = targets.n;
 	arena_finish(&arena);

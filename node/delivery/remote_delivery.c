@@ -10,13 +10,13 @@
 #include "node/delivery/deliver.h"
 #include "node/delivery/holder_call.h"
 #include "queue/outbound/forward.h"
-#include "replicate/cluster/sealed_users.h"
+#include "replicate/cluster/spooling.h"
 
 #include "lib/base/banned.h"
 
-#define CALLERS_MAX    8u   /* jobs for one message; ours, like the rest */
-#define SEALED_WAIT_MS 2000 /* (D3) for the nodes to agree on a move */
-#define RETRY_MS       250
+#define CALLERS_MAX  8u   /* jobs for one message; ours, like the rest */
+#define MOVE_WAIT_MS 2000 /* (D3) for the nodes to agree on a move */
+#define RETRY_MS     250
 
 struct remote_target {
 	struct guid holders; /* as holder_call_key */
@@ -68,9 +68,9 @@ static bool is_pending_for(const struct remote_delivery *r, size_t i, struct vie
 	return is_pending(r, i) && view_equal(r->envelope->targets[i].user, user);
 }
 
-static bool is_sealed(const struct remote_delivery *r, size_t i)
+static bool may_spool(const struct remote_delivery *r, size_t i)
 {
-	return sealed_users_include(r->worker->node->host, r->envelope->targets[i].user);
+	return spooling_is_allowed(r->worker->node->host, r->envelope->targets[i].user);
 }
 
 /* In the jobs. ----------------------------------------------------------------------------------------------------- */
@@ -253,7 +253,7 @@ static void spool_pending(struct remote_delivery *r)
 {
 	r->open = 1;
 	for (size_t i = 0; i < r->envelope->delivery.n; i++)
-		if (is_pending(r, i) && !r->targets[i].is_spooled && !is_sealed(r, i)) /* (D3) */
+		if (is_pending(r, i) && !r->targets[i].is_spooled && may_spool(r, i)) /* (D3) */
 			spool_for(r, r->envelope->targets[i].user);
 	end_one(r);
 }
@@ -268,8 +268,8 @@ static bool needs_another_round(const struct remote_delivery *r)
 	struct clock *clock = r->worker->node->clock;
 
 	for (size_t i = 0; i < r->envelope->delivery.n; i++)
-		if (is_pending(r, i) && is_sealed(r, i))
-			return clock->steady_ms(clock) - r->started_ms < SEALED_WAIT_MS;
+		if (is_pending(r, i) && !may_spool(r, i))
+			return clock->steady_ms(clock) - r->started_ms < MOVE_WAIT_MS;
 	return false;
 }
 

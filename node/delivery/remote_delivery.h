@@ -3,7 +3,7 @@
  * (D1) A holder gets the message once, for all targets that it holds.  Calls to different holders run concurrently.
  * (D2) A target without a final answer is spooled (queue/outbound/spool.h) under the same lasting id, because the
  *      holder may have stored the message.
- * (D3) A sealed user's mail is not spooled, where it would be readable.  It fails with FAIL_LATER. */
+ * (D3) Mail that may not be spooled (replicate/cluster/spooling.h) fails with FAIL_LATER. */
 #ifndef NODE_DELIVERY_REMOTE_DELIVERY_H
 #define NODE_DELIVERY_REMOTE_DELIVERY_H
 

@@ -32,6 +32,7 @@
 #include "queue/route.h"
 #include "queue/transient.h"
 #include "replicate/cluster/sealed_users.h"
+#include "replicate/cluster/spooling.h"
 
 #include "lib/base/banned.h"
 
@@ -479,8 +480,8 @@ static void enqueue(struct submitting *s)
 	post_change(s, transient_prepare(op, s->entry.created), listed_as_transient);
 }
 
-/* True if the address leads to a sealed user on other servers, whose mail is not spooled if they are unreachable.  It
- * then waits in the sender's queue, which has the text anyway. */
+/* True if the address leads to a user on other servers whose mail is not spooled if they are unreachable.  It then
+ * waits in the sender's queue, which has the text anyway. */
 static bool may_need_queue(struct submitting *s, struct view address)
 {
 	struct node *n = s->worker->node;
@@ -490,7 +491,8 @@ static bool may_need_queue(struct submitting *s, struct view address)
 
 	if (directory_resolve(d, address, &s->arena, &targets, NULL) == FAIL_NONE)
 		for (const struct directory_target *t = targets.at; t < targets.at + targets.n && !may; t++)
-			may = sealed_users_include(n->host, t->user) && sender_leaves_account(n->host, t->user);
+			may = t->user.len > 0 && sender_leaves_account(n->host, t->user) &&
+			      !spooling_is_allowed(n->host, t->user);
 	directory_unref(&d);
 	return may;
 }

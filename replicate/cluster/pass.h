@@ -48,6 +48,8 @@ enum fail pass_open(struct pass *p, const struct pass_request *r, struct pass_co
 /* The same to a given node, whether or not it serves the user. */
 enum fail pass_open_node(struct pass *p, const struct node_id *node, const struct pass_request *r,
 			 struct pass_conn **out, struct failure *why);
+/* True if the node has a link with this one.  Any thread; does not wait. */
+bool pass_is_linked(struct pass *p, const struct node_id *node);
 /* True if the node is linked, but several recent calls in a row got no answer; `why` is the last error. */
 bool pass_is_failing(struct pass *p, const struct node_id *node, struct failure *why);
 /* Runs a resumable job, in which a worker can make calls.  As jobs_submit; the caller bounds their number. */

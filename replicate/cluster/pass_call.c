@@ -131,6 +131,16 @@ static void note_outcome(struct pass_member *m, const struct failure *error, int
 	pthread_mutex_unlock(&m->pass->lock);
 }
 
+bool pass_is_linked(struct pass *p, const struct node_id *node)
+{
+	bool is_linked;
+
+	pthread_mutex_lock(&p->lock);
+	is_linked = pass_member(p, node)->is_linked;
+	pthread_mutex_unlock(&p->lock);
+	return is_linked;
+}
+
 bool pass_is_failing(struct pass *p, const struct node_id *node, struct failure *why)
 {
 	const struct pass_member *m;

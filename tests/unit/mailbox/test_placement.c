@@ -191,6 +191,34 @@ static void a_drained_server_holds_users_again_only_if_it_is_the_last(void **sta
 	directory_unref(&d);
 }
 
+static void spooling_is_off_only_while_that_drain_lasts(void **state)
+{
+	const struct directory_line no_spool = { SPOOL_KEY, VIEW("no") };
+	const struct directory_op plain = { DIRECTORY_NODE_DRAIN, .id = id_of(0), .drain = DRAIN_STARTED };
+	struct directory *d = cluster_of(2);
+	struct directory_op drain = plain;
+
+	(void)state;
+	drain.lines = &no_spool;
+	drain.n_lines = 1;
+	change(&d, drain);
+	change(&d, (struct directory_op){ DIRECTORY_NODE_DRAIN, .id = id_of(0), .drain = DRAIN_DONE });
+	assert_false(placement_may_spool(d));
+	change(&d, (struct directory_op){ DIRECTORY_NODE_DRAIN, .id = id_of(0), .drain = DRAIN_NONE });
+	assert_true(placement_may_spool(d));
+
+	change(&d, plain);
+	change(&d, (struct directory_op){ DIRECTORY_NODE_DRAIN, .id = id_of(0), .drain = DRAIN_DONE });
+	assert_true(placement_may_spool(d));
+	change(&d, drain);
+	assert_false(placement_may_spool(d));
+	assert_string_equal(roles(d, ADA), "-H");
+
+	change(&d, (struct directory_op){ DIRECTORY_NODE_LEAVE, .id = id_of(0) });
+	assert_true(placement_may_spool(d));
+	directory_unref(&d);
+}
+
 static void note_name(void *names, struct view user)
 {
 	buf_printf(names, "%.*s ", VIEW_FMT(user));
@@ -227,6 +255,7 @@ int main(void)
 		cmocka_unit_test(new_users_spread_evenly_and_removed_ones_stay_on_as_many_servers),
 		cmocka_unit_test(a_removed_holder_is_replaced_by_the_next_server_to_join),
 		cmocka_unit_test(a_drained_server_holds_users_again_only_if_it_is_the_last),
+		cmocka_unit_test(spooling_is_off_only_while_that_drain_lasts),
 		cmocka_unit_test(the_owners_account_follows_its_delegate),
 	};
 

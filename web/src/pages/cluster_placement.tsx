@@ -83,6 +83,7 @@ async function rebalance(): Promise<void> {
 
 function loadText({ self }: ClusterNode, load: ServerLoad | undefined): string {
   if (!load) return t('Holds all users');
+  if (load.drain === 'drained' && !load.spool) return t('Keeps no mailboxes, and passes mail and clients on');
   if (load.drain === 'drained') return self ? t('Ready to leave') : t('Ready to leave: open this page on that node');
   if (!load.drain) return plural('Holds {n} user', 'Holds {n} users', load.users);
   if (load.remaining === null) return t('Does not answer');

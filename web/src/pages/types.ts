@@ -68,6 +68,7 @@ export interface ServerLoad {
   users: number;
   sole: number; // users that have no other holder
   drain: 'draining' | 'drained' | null;
+  spool: boolean; // false: it was drained with --no-spool
   remaining: number | null; // accounts, if it is being drained and has answered
 }
 
