@@ -716,6 +716,7 @@ struct links *links_start(const struct links_node *node)
 	ev_timer_init(&ls->tick, on_tick, 0.01, LINKS_TICK_S);
 	ev_timer_start(ls->loop, &ls->tick);
 	links_listen(ls);
+	links_serve_relayed(ls);
 	ls->membership_host = (struct membership_host){ newest_directory, stands, links_lane_lost, links_take_lane, links_change };
 	ls->membership = (struct membership){ .host = &ls->membership_host,
 					      .peers = ls->peers,

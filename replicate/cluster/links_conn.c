@@ -382,16 +382,20 @@ static void make_room(struct links *ls)
 		links_end_conn(oldest, "too many unauthenticated connections");
 }
 
-static void take(struct acceptor *a, int fd, const struct sockaddr_storage *from)
+struct link_conn *links_accept(struct links *ls, int fd)
 {
-	struct links *ls = ((struct link_listener *)a)->links;
 	struct link_conn *c;
 
 	make_room(ls);
 	c = conn_create(ls, fd);
-	name_address(c, from);
 	stream_secure(&c->stream, tls_peer_accept(ls->tls, fd));
 	stream_watch(&c->stream, EV_READ);
+	return c;
+}
+
+static void take(struct acceptor *a, int fd, const struct sockaddr_storage *from)
+{
+	name_address(links_accept(((struct link_listener *)a)->links, fd), from);
 }
 
 void links_listen(struct links *ls)
@@ -452,7 +456,7 @@ void links_drop_redialled(struct links *ls)
 	DL_FOREACH_SAFE(ls->conns, c, next)
 	{
 		struct link_member *m = c->link && c->dialled ? links_member(ls, link_id(c->link)) : NULL;
-		const struct host_port *here = m ? addresses_find(ls->addresses, &m->id) : NULL;
+		const struct host_port *here = m && !pass_is_relayed(&c->address) ? addresses_find(ls->addresses, &m->id) : NULL;
 
 		if (!m || !(m->redial || (here && strcmp(here->text, c->address.text) != 0)))
 			continue;

@@ -73,7 +73,7 @@ static bool next_address(struct links *ls, const struct directory_node *n, const
 	return n->n_addresses && host_port_read(n->addresses[m->tries % n->n_addresses], out, NULL) == FAIL_NONE;
 }
 
-static void dial_member(struct links *ls, const struct directory_node *n, struct link_member *m)
+void links_dial_member(struct links *ls, const struct directory_node *n, struct link_member *m)
 {
 	struct dialling *d;
 	struct host_port address;
@@ -119,7 +119,7 @@ void links_dial_all(struct links *ls)
 			continue;
 		m = links_member(ls, &n.id);
 		if (m && !m->dialling && !peers_link(ls->peers, &n.id) && is_time_to_dial(ls, m))
-			dial_member(ls, &n, m);
+			links_dial_member(ls, &n, m);
 	}
 	directory_unref(&d);
 }
@@ -255,6 +255,7 @@ void links_tick(struct links *ls)
 	links_drop_redialled(ls);
 	peers_tick(ls->peers);
 	links_dial_all(ls);
+	links_tick_relayed(ls);
 	links_check_refusals(ls);
 }
 

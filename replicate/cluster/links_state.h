@@ -5,6 +5,7 @@
 #include <ev.h>
 
 #include "replicate/cluster/links.h"
+#include "replicate/cluster/pass_relay.h"
 #include "replicate/cluster/tls_peer.h"
 #include "lib/net/accept.h"
 #include "lib/net/dial.h"
@@ -56,6 +57,12 @@ struct link_member {
 	char join[PEER_TEXT_MAX];
 	char trouble[PEER_TEXT_MAX];
 	char not_readmitted[PEER_TEXT_MAX]; /* why it refused this node's vouchers, if there was no link since */
+	struct link_relay {
+		enum relay_need { RELAY_NOTHING, RELAY_ANY_LINK, RELAY_DIRECT_LINK } need;
+		bool is_dialling;
+		unsigned tries;         /* since the need arose */
+		int64_t next_ms;        /* steady: not before that */
+	} relay;
 };
 
 struct links {
@@ -76,6 +83,7 @@ struct links {
 		struct links *links;
 	} *listeners;
 	unsigned n_listeners;
+	struct pass_relay_listener relay_listener;
 	struct link_conn *conns;
 	struct link_member members[NODES_MAX];
 	unsigned n_members;
@@ -118,6 +126,8 @@ void links_release_conn(struct link_conn *c);
 /* Makes a link of a socket that is connected to that member, and takes it over.  What becomes of it goes to
  * links_note_failed or links_note_up. */
 void links_connected(struct links *ls, const struct node_id *id, const struct host_port *address, int fd);
+/* Takes over a socket that another node has dialled.  The caller sets the address. */
+struct link_conn *links_accept(struct links *ls, int fd);
 struct link_conn *links_conn_of(struct links *ls, const struct link *l);
 /* Octets of the connection, as TCP counted them. */
 void links_octets(int fd, uint64_t *sent, uint64_t *received);
@@ -127,6 +137,10 @@ void links_drop_redialled(struct links *ls);
 /* links_roaming.c: suspends and changes of network. */
 void links_tick_roaming(struct links *ls);
 void links_end_roaming(struct links *ls);
+
+/* links_relayed.c: a laptop's links through a server that lacks its mail. */
+void links_serve_relayed(struct links *ls);
+void links_tick_relayed(struct links *ls);
 
 /* links_refusals.c: whether this node was removed. */
 /* At the start; blocks. */
@@ -149,6 +163,8 @@ void links_step_returning(struct link_conn *c);
 struct link_member *links_member(struct links *ls, const struct node_id *id);
 void links_tick(struct links *ls);
 void links_dial_all(struct links *ls);
+/* Dials the address whose turn it is by m->tries. */
+void links_dial_member(struct links *ls, const struct directory_node *n, struct link_member *m);
 void links_forget_waits(struct links *ls);
 void links_note_up(struct links *ls, const struct node_id *id);
 /* The link, which is about to end, has shown that one of the two nodes must be upgraded.  Logs that if it is news. */

@@ -70,6 +70,11 @@ bool pass_may_serve(struct pass *p, const struct node_key *key)
 	return may_connect(p, key, false);
 }
 
+bool pass_may_call(struct pass *p, const struct node_key *key)
+{
+	return may_connect(p, key, true);
+}
+
 bool pass_may_talk_to(struct pass *p, const struct node_key *key)
 {
 	return may_connect(p, key, true) && may_connect(p, key, false);
@@ -141,7 +146,8 @@ struct pass_conn *pass_conn_create(struct pass *p, const struct node_id *peer, s
 static void destroy_conn(struct pass_conn *c)
 {
 	tls_destroy(&c->tls);
-	(void)close(c->fd);
+	if (c->fd >= 0)
+		(void)close(c->fd);
 	json_decref(c->header);
 	mem_free(c);
 }
@@ -166,6 +172,13 @@ void pass_cut(struct pass_conn *c)
 		(void)shutdown(c->fd, SHUT_RDWR);
 }
 
+static void unlist_conn(struct pass_conn *c)
+{
+	pthread_mutex_lock(&c->member->pass->lock);
+	DL_DELETE(c->member->conns, c);
+	pthread_mutex_unlock(&c->member->pass->lock);
+}
+
 void pass_close(struct pass_conn **at)
 {
 	struct pass_conn *c = *at;
@@ -173,10 +186,21 @@ void pass_close(struct pass_conn **at)
 	if (!c)
 		return;
 	*at = NULL;
-	pthread_mutex_lock(&c->member->pass->lock);
-	DL_DELETE(c->member->conns, c);
-	pthread_mutex_unlock(&c->member->pass->lock);
+	unlist_conn(c);
 	destroy_conn(c);
+}
+
+int pass_take_socket(struct pass_conn **at)
+{
+	struct pass_conn *c = *at;
+	const int fd = c->fd;
+
+	*at = NULL;
+	unlist_conn(c);
+	tls_peer_abandon(c->tls);
+	c->fd = -1;
+	destroy_conn(c);
+	return fd;
 }
 
 void pass_release(struct pass_conn **at)
@@ -349,7 +373,7 @@ void pass_tick(struct pass *p)
 
 static bool accepts_key(void *pass, const struct node_key *key)
 {
-	return may_connect(pass, key, true);
+	return pass_may_call(pass, key);
 }
 
 struct pass *pass_create(struct node_host *host, struct fiber_loop *loop, struct runq *home)

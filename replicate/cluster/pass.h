@@ -7,7 +7,7 @@
  *      stops being a member, or has had no link with this node for PASS_UNLINKED_MS, so no call outlasts a partition.
  * (P2) A service's bytes are sent only after the call was accepted.  A handler must not act on the header alone,
  *      because the caller may have given up and asked another node.
- * (P3) A handler does not pass its call on.
+ * (P3) A handler does not pass its call on, except that of pass_relay.h, whose own call goes no further.
  *
  * Functions that *wait* may be called from a fiber, from a resumable job, which gives up its thread meanwhile, or from
  * a thread that may block; never on a worker's loop.  A connection has one user at a time, on any thread. */

@@ -76,7 +76,7 @@ static size_t list_candidates(const struct opening *o, const struct directory *d
 
 	if (directory_is_limited(d, me) && !o->request->is_open_to_limited)
 		return 0;
-	if (o->node && directory_node(d, o->node, &node) && pass_may_talk_to(o->pass, &node.key))
+	if (o->node && directory_node(d, o->node, &node) && pass_may_call(o->pass, &node.key))
 		out[n++] = assess(o, &node);
 	for (size_t at = 0; !o->node && placement_next_holder(d, o->request->user, &at, &node);)
 		if (!node_id_equal(&node.id, me) && !was_tried(o->request, &node.id))

@@ -7,6 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/net/dial.h"
+#include "replicate/cluster/pass_relay.h"
 #include "replicate/cluster/pass_state.h"
 #include "replicate/cluster/tls_peer.h"
 
@@ -30,7 +31,7 @@ static void find_destination(struct pass_member *m, struct destination *out)
 	(void)directory_node(d, &m->id, &node);
 	out->key = node.key;
 	pthread_mutex_lock(&m->pass->lock);
-	out->at[0] = m->override.text[0] ? m->override : m->link_address;
+	out->at[0] = m->override.text[0] && !pass_is_relayed(&m->link_address) ? m->override : m->link_address;
 	pthread_mutex_unlock(&m->pass->lock);
 	out->n = out->at[0].text[0] ? 1 : 0;
 	if (out->n == 0)
@@ -51,8 +52,10 @@ static struct pass_conn *dial_member(struct pass_member *m, struct failure *why)
 	(void)fail_with(why, FAIL_LATER, "it has no address");
 	for (unsigned i = 0; i < to.n && !c; i++) {
 		int fd;
+		const enum fail f = pass_is_relayed(&to.at[i]) ? pass_relay_dial(p, &m->id, &fd, &to.at[i], why)
+							       : dial_by_policy(&policy, &to.at[i], &fd, why);
 
-		if (dial_by_policy(&policy, &to.at[i], &fd, why) != FAIL_NONE)
+		if (f != FAIL_NONE)
 			continue;
 		c = pass_conn_create(p, &m->id, tls_peer_dial_pass(p->tls, fd, &to.key), fd);
 		if (pass_handshake(c, why) != FAIL_NONE)

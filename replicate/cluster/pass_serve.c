@@ -20,7 +20,7 @@ struct handling {
 	struct pass_conn *conn;
 };
 
-static void add_service(struct pass *p, struct pass_service service)
+void pass_add_service(struct pass *p, struct pass_service service)
 {
 	pthread_mutex_lock(&p->lock);
 	assert(p->n_services < PASS_SERVICES_MAX);
@@ -30,12 +30,12 @@ static void add_service(struct pass *p, struct pass_service service)
 
 void pass_serve(struct pass *p, const char *service, pass_handler *handler, void *ctx)
 {
-	add_service(p, (struct pass_service){ service, handler, ctx, false });
+	pass_add_service(p, (struct pass_service){ service, handler, ctx, PASS_FULL_MEMBERS });
 }
 
 void pass_serve_limited(struct pass *p, const char *service, pass_handler *handler, void *ctx)
 {
-	add_service(p, (struct pass_service){ service, handler, ctx, true });
+	pass_add_service(p, (struct pass_service){ service, handler, ctx, PASS_ALSO_FOR_OWN_USERS });
 }
 
 static const struct pass_service *find_service(struct pass *p, const char *name)
@@ -85,7 +85,9 @@ static bool admit_limited(struct pass *p, struct pass_conn *c, const struct pass
 
 	directory_unref(&d);
 	c->request.client = c->source;
-	return service && service->is_open_to_limited && has_user && pass_may_serve(p, tls_peer_key(c->tls));
+	if (!service || !pass_may_serve(p, tls_peer_key(c->tls)))
+		return false;
+	return service->callers == PASS_ALL_MEMBERS || (service->callers == PASS_ALSO_FOR_OWN_USERS && has_user);
 }
 
 /* Returns why the call is declined; or NULL, and its service. */
@@ -197,6 +199,7 @@ void pass_accept(struct pass *p, struct tls *tls, int fd, const struct host_port
 	struct pass_conn *c = pass_conn_create(p, &peer, tls, fd);
 	char port[6];
 
+	c->origin = *source;
 	host_port_split(source, c->source, port);
 	if (!pass_may_serve(p, tls_peer_key(tls))) /* (P1) */
 		refuse(c, "calls are passed only from a member to a full member");

@@ -36,7 +36,8 @@ struct pass_conn {
 	struct pass_member *member;
 	struct tls *tls;
 	int fd;
-	char source[HOST_PORT_MAX + 1]; /* the IP address from which it was accepted */
+	struct host_port origin;        /* from where it was accepted, … */
+	char source[HOST_PORT_MAX + 1]; /* … and the IP address alone */
 	atomic_bool is_broken;
 	/* Under pass->lock: */
 	enum pass_use { PASS_BETWEEN_CALLS, PASS_IN_CALL, PASS_AS_STREAM } use;
@@ -61,7 +62,11 @@ struct pass {
 		const char *name;
 		pass_handler *handler;
 		void *ctx;
-		bool is_open_to_limited;
+		enum pass_callers {
+			PASS_FULL_MEMBERS,
+			PASS_ALSO_FOR_OWN_USERS, /* and a limited node, for a user of its own */
+			PASS_ALL_MEMBERS,
+		} callers;
 	} services[PASS_SERVICES_MAX];
 	unsigned n_services;
 	unsigned busy; /* fibers, handlers and openings that pass_stop waits for */
@@ -80,6 +85,8 @@ void pass_start_fiber(struct pass *p, void (*run)(void *arg), void *arg);
 int64_t pass_now_ms(void);
 /* True if both this node and the one with that key are full members. */
 bool pass_may_talk_to(struct pass *p, const struct node_key *key);
+/* True if this node is a member of any kind, and the one with that key is a full member. */
+bool pass_may_call(struct pass *p, const struct node_key *key);
 /* True if this node is a full member, and the one with that key is a member of any kind. */
 bool pass_may_serve(struct pass *p, const struct node_key *key);
 /* Counts work that pass_stop waits for, until pass_leave.  FAIL_LATER: the node is draining, or has too much. */
@@ -90,6 +97,8 @@ struct pass_conn *pass_conn_create(struct pass *p, const struct node_id *peer, s
 void pass_conn_use(struct pass_conn *c, enum pass_use use);
 /* Keeps the connection for the next caller, or closes it. */
 void pass_pool_put(struct pass_conn *c);
+/* Ends the call and its TLS without a word to the peer, and returns the socket. */
+int pass_take_socket(struct pass_conn **c);
 
 /* pass_frames.c */
 enum fail pass_handshake(struct pass_conn *c, struct failure *why);
@@ -97,7 +106,9 @@ enum fail pass_handshake(struct pass_conn *c, struct failure *why);
 /* pass_dial.c: waits for an idle or new connection; not in a resumable job.  NULL: see `why`. */
 struct pass_conn *pass_connect(struct pass_member *m, int64_t deadline_ms, struct failure *why);
 
-/* pass_serve.c: takes over the connection, and serves the peer's next call on it. */
+/* pass_serve.c */
+void pass_add_service(struct pass *p, struct pass_service service);
+/* Takes over the connection, and serves the peer's next call on it. */
 void pass_await_call(struct pass_conn *c);
 
 #endif

@@ -262,6 +262,11 @@ bool tls_peer_end_output(struct tls *tls)
 	return code >= 0 || SSL_get_error(tls->ssl, code) != SSL_ERROR_WANT_WRITE;
 }
 
+void tls_peer_abandon(struct tls *tls)
+{
+	tls->broken = true;
+}
+
 enum tls_purpose tls_peer_purpose(const struct tls *tls)
 {
 	enum tls_purpose purpose = TLS_JOINING;

@@ -50,6 +50,8 @@ enum tls_purpose tls_peer_purpose(const struct tls *tls);
 const struct node_key *tls_peer_key(const struct tls *tls);
 /* Sends close_notify; reading goes on (RFC 8446 6.1).  False: call again when the socket is writable. */
 bool tls_peer_end_output(struct tls *tls);
+/* The socket goes on without this TLS: tls_destroy sends no close_notify. */
+void tls_peer_abandon(struct tls *tls);
 /* Behind TLS_BROKEN, dialled: the other side does not take this node for a member. */
 bool tls_peer_is_unknown(const struct tls *tls);
 /* Likewise: it has no record of this node, not even as a former member. */
