@@ -365,7 +365,9 @@ static void destroy_replication(struct node *n)
 
 static void create_abilities(struct node *n)
 {
-	serving_of_node(n)->abilities = ability_watch_create(n->host);
+	struct serving *s = serving_of_node(n);
+
+	s->abilities = ability_watch_create(n->host, s->moved);
 }
 
 static void destroy_abilities(struct node *n)

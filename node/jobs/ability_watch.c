@@ -45,6 +45,7 @@ struct ability_watch {
 
 	/* The rest belongs to the probe job.  Times in milliseconds are on the monotonic clock. */
 	struct ability_state state;
+	bool is_copy; /* the data directory has come from elsewhere, and no round has been decided since */
 	struct oid inputs; /* a hash of the links and the peers' abilities at the last round */
 	int64_t due_ms, interval_ms;
 	int64_t evidence_s[EVIDENCE_KINDS]; /* at the last round */
@@ -94,7 +95,10 @@ void ability_watch_note_account(struct ability_watch *w, struct view user, const
 	if (!view_equal(user, CLUSTER_HOME))
 		return;
 	(void)home_table_id(h, DNS_NODES_TABLE, &table);
-	periodic_wake(oid_equal(&table, &w->table) ? w->probe_job : w->copy_job); /* a new link often brings changes */
+	if (!oid_equal(&table, &w->table))
+		periodic_wake(w->copy_job);
+	else if (!ability_table_is_checked(w->host->abilities))
+		periodic_wake(w->probe_job); /* a first link brings changes, and `setup` waits for the verdicts */
 	w->table = table;
 }
 
@@ -108,6 +112,11 @@ static struct abilities own_abilities(const struct ability_watch *w)
 static bool is_same(struct abilities a, struct abilities b)
 {
 	return a.accepts == b.accepts && a.serves == b.serves && a.sends == b.sends;
+}
+
+static bool has_any_no(struct abilities a)
+{
+	return a.accepts == ABILITY_NO || a.serves == ABILITY_NO || a.sends == ABILITY_NO;
 }
 
 static struct view read_line(const struct record *r, const char *key)
@@ -202,7 +211,7 @@ static enum fail decide(struct ability_watch *w, const struct ability_probes *pr
 	struct ability_round round = { .now_s = clock_unix_s(w->host->clock),
 				       .peers = probes->peers,
 				       .n_peers = probes->n_peers,
-				       .has_moved = was_seen_as.len > 0 && !view_equal(seen_as, was_seen_as) };
+				       .has_moved = (w->is_copy && probes->n_reports > 0) || (was_seen_as.len > 0 && !view_equal(seen_as, was_seen_as)) };
 	struct ability_state next = w->state;
 	enum fail f = FAIL_NONE;
 	struct buf edits;
@@ -222,14 +231,17 @@ static enum fail decide(struct ability_watch *w, const struct ability_probes *pr
 	put_connected(&edits, &next, stored, round.evidence_s[EVIDENCE_CONNECTED]);
 	if (edits.len > 0)
 		f = change_record(w, buf_view(&edits), why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
 		w->state = next;
+		w->is_copy = w->is_copy && !round.has_moved;
+	}
 	if (edits.len > 0)
 		w->interval_ms = 0;
 	buf_finish(&edits);
 	return f;
 }
 
+/* Without a report, real mail may still correct a `no`; a cluster whose other servers never answer gets no verdicts. */
 static enum fail run_round(struct ability_watch *w, struct failure *why)
 {
 	const struct node_hex me = node_hex(identity_id(w->host->identity));
@@ -242,7 +254,7 @@ static enum fail run_round(struct ability_watch *w, struct failure *why)
 	f = ability_probe_round(w->host, &arena, &probes, why);
 	if (f == FAIL_NONE)
 		f = cluster_table_read_record(w->host, DNS_NODES_TABLE, view_str(me.s), &stored, why);
-	if (f == FAIL_NONE && probes.n_reports > 0)
+	if (f == FAIL_NONE && (probes.n_reports > 0 || has_any_no(abilities_of_record(stored))))
 		f = decide(w, &probes, stored, why);
 	atomic_store(&w->prober.sends_passed_s, w->state.sends.passed_s);
 	atomic_store(&w->prober.accepts_passed_s, w->state.accepts.passed_s);
@@ -318,15 +330,19 @@ static enum fail probe_if_due(struct ability_watch *w, struct failure *why)
 	const int64_t now_ms = clock_steady_ms(w->host->clock);
 	enum fail f;
 
-	if (links.n_linked > 0 && !links.is_current)
+	if (links.n_linked == 0)
+		return has_any_no(own_abilities(w)) && take_evidence(w, now_ms) ? run_round(w, why) : FAIL_NONE;
+	if (!links.is_current)
 		periodic_next_in(w->probe_job, CATCH_UP_MS);
 	if (!links.is_current ||
 	    (!take_evidence(w, now_ms) && oid_equal(&links.hash, &w->inputs) && now_ms < w->due_ms))
 		return FAIL_NONE;
 	w->inputs = links.hash;
 	f = run_round(w, why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
 		ability_table_set_checked(w->host->abilities);
+		log_say(LOG_DEBUG, "abilities-probed", NULL);
+	}
 	w->interval_ms = backoff_next(w->interval_ms, f == FAIL_NONE ? SOON_MS : RETRY_MS, ABLE_MS);
 	if (w->interval_ms > longest_interval_ms(&w->state))
 		w->interval_ms = longest_interval_ms(&w->state);
@@ -385,16 +401,18 @@ void ability_watch_note_client(struct node_host *host, struct view address, int 
 
 /* Life cycle. ------------------------------------------------------------------------------------------------------ */
 
-struct ability_watch *ability_watch_create(struct node_host *host)
+struct ability_watch *ability_watch_create(struct node_host *host, bool is_copy)
 {
+	const bool can_probe = ability_probe_is_possible(host);
 	const struct periodic_job copy = { .name = "ability-copy", .run = follow_records };
-	const struct periodic_job probe = { .name = "ability-probe", .interval_s = LOOK_S, .run = look };
+	const struct periodic_job probe = { .name = "ability-probe", .interval_s = can_probe ? LOOK_S : 0, .run = look };
 	struct ability_watch *w = mem_zalloc(sizeof(*w));
 
 	w->host = w->prober.host = host;
 	pthread_mutex_init(&w->copy_lock, NULL);
 	(void)load_copy(w);
-	if (!ability_probe_is_possible(host))
+	w->is_copy = is_copy;
+	if (!can_probe)
 		ability_table_set_checked(host->abilities);
 	scheduler_add(host->scheduler, copy, w, &w->copy_job);
 	scheduler_add(host->scheduler, probe, w, &w->probe_job);

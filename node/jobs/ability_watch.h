@@ -12,9 +12,9 @@
 struct ability_watch;
 struct home;
 
-/* Loads the copy, adds the jobs, and serves the call `probe`.  Call it before anything asks the copy.  Blocks on disk.
- */
-struct ability_watch *ability_watch_create(struct node_host *host);
+/* Loads the copy, adds the jobs, and serves the call `probe`.  Call it before anything asks the copy.  `is_copy`: the
+ * data directory was restored or moved, so each `yes` must be earned again.  Blocks on disk. */
+struct ability_watch *ability_watch_create(struct node_host *host, bool is_copy);
 /* Call after scheduler_stop and pass_stop. */
 void ability_watch_destroy(struct ability_watch **w);
 
