@@ -2,6 +2,7 @@
  * server that lacks an ability (replicate/cluster/abilities.h) is no finding. */
 #include "replicate/cluster/abilities.h"
 #include "admin/health/checks.h"
+#include "conf/conf.h"
 #include "queue/route.h"
 #include "services/system/cluster_table.h"
 
@@ -60,7 +61,7 @@ void health_check_abilities(struct health *h)
 			sends.of[a.sends]++;
 		}
 	}
-	if (all_lack(&accepts))
+	if (all_lack(&accepts) && h->policy.conf->balancers.n_trusted == 0) /* a load balancer may be the way in */
 		health_fix(h,
 			   health_report(h, HEALTH_CANNOT_RECEIVE, VIEW_NONE,
 					 "no server can be reached on port 25 from the Internet, so no mail arrives"),

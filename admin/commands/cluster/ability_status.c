@@ -65,6 +65,8 @@ static json_t *summarize(struct abilities a, const struct able_servers *able)
 	put_way(&b, has_one_way ? "mail comes and goes" : "mail comes", a.accepts, &able->accepting);
 	if (!has_one_way)
 		put_way(&b, ", and goes", a.sends, &able->sending);
+	if (a.sends == ABILITY_NO && !is_hidden)
+		buf_puts(&b, "; to send directly, it needs outbound port 25 and reverse DNS for its name");
 	text = json_make_text(buf_view(&b));
 	buf_finish(&b);
 	return text;
