@@ -7,6 +7,8 @@
 
 #include "admin/command.h"
 #include "conf/host.h"
+#include "lib/base/clock_steady.h"
+#include "lib/base/json_get.h"
 #include "lib/base/progname.h"
 #include "lib/net/dns.h"
 #include "lib/net/port_holder.h"
@@ -20,6 +22,8 @@
 
 #define SAID_MAX  ((size_t)4 << 20) /* bytes of a command's output */
 #define ORDER_S   60u               /* timeout for the certificate; about 10 s is usual */
+#define PROBES_MS 30000             /* timeout for the first verdicts; 10 s is usual behind a firewall */
+#define POLL_US   250000u
 #define HTTP_PORT 80
 #define TLS_PORT  443
 
@@ -29,6 +33,7 @@ struct machine {
 	struct conf *conf;
 	const char *domain; /* of the first user, in ASCII form; NULL: this node joins a cluster */
 	bool is_laptop;     /* the node is limited to some users */
+	bool is_hidden;     /* the node has found that the Internet cannot reach it */
 	bool runs;          /* the node is running */
 	bool failed;        /* a step has failed */
 };
@@ -50,6 +55,7 @@ static void tell(const char *state, const char *fmt, ...)
 
 #define MADE  "made"
 #define THERE "there" /* existed already */
+#define FOUND "found" /* a fact that needs no action */
 #define TO_DO "to do" /* a manual step for the administrator */
 
 static void tell_failure(struct machine *m, const char *text)
@@ -409,6 +415,39 @@ static bool join(struct machine *m)
 	return m->failed == failed;
 }
 
+/* Returns this node's entry in `cluster status` once it has tested its abilities, or the time is up. */
+static json_t *await_probes(const struct machine *m)
+{
+	const int64_t end_ms = clock_system_steady_ms() + PROBES_MS;
+
+	for (bool has_told = false;; has_told = true) {
+		json_t *self = ask_self(m);
+
+		if (json_get_bool(json_object_get(self, "abilities"), "checked") || clock_system_steady_ms() >= end_ms)
+			return self;
+		json_decref(self);
+		if (!has_told)
+			tell("testing", "whether the Internet reaches this server, and whether it can send mail");
+		(void)usleep(POLL_US);
+	}
+}
+
+/* Says how mail comes and goes.  This precedes the DNS records and the certificate, which depend on it. */
+static void tell_abilities(struct machine *m)
+{
+	json_t *self = await_probes(m);
+	const json_t *abilities = json_object_get(self, "abilities");
+
+	m->is_hidden = strcmp(json_get_string(abilities, "serves"), "no") == 0;
+	if (*json_get_string(abilities, "summary"))
+		tell(FOUND, "%s: %s", m->conf->name, json_get_string(abilities, "summary"));
+	else if (!json_get_bool(abilities, "checked"))
+		tell(TO_DO,
+		     "no other server has tested this one yet; to see later how mail comes and goes: %s cluster status",
+		     called());
+	json_decref(self);
+}
+
 /* Shows the DNS records that the administrator must still publish for other servers and mail clients. */
 static void show_records(struct machine *m, const char *domain)
 {
@@ -471,6 +510,12 @@ static const char *wait_for_certificate(struct machine *m)
 			break;
 		(void)sleep(1);
 	}
+	if (m->is_hidden && strcmp(state, "by hand") == 0 && !strchr(ask_client_host(m), '.')) {
+		tell(TO_DO,
+		     "this server can get a certificate only for a name that all servers share: %s config set client_host NAME",
+		     called());
+		return NULL;
+	}
 	if (strcmp(state, "there") == 0)
 		tell(THERE, "a certificate that mail clients trust; the node renews it");
 	else if (strcmp(state, "failed") == 0 && error)
@@ -482,7 +527,8 @@ static const char *wait_for_certificate(struct machine *m)
 	when = !m->runs                       ? "a few minutes after the node has started"
 	       : strcmp(state, "coming") == 0 ? "within a few minutes"
 	       : strcmp(state, "failed") == 0 ? "within an hour after the failure above is fixed"
-					      : "a few minutes after the DNS has an address for this node";
+	       : m->is_hidden ? "a few minutes after the DNS has an address for the name for mail clients"
+			      : "a few minutes after the DNS has an address for this node";
 	return when;
 }
 
@@ -603,6 +649,8 @@ static void set_up(struct machine *m)
 			tell_failure(m, NO_USER);
 		have_dkim(m);
 	}
+	if (m->order->token && m->runs)
+		tell_abilities(m);
 	show_all_records(m);
 	if (m->order->token && !m->runs)
 		tell(TO_DO, "when the node is running, run this command again: it may need more DNS records");
