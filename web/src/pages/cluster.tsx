@@ -10,6 +10,7 @@ import { RequestError, run, useCommand } from '../node.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { Await, Page } from '../page.tsx';
 import { PlainTable } from '../table.tsx';
+import { hasAbilities, ServerAbilities } from './cluster_abilities.tsx';
 import { backlogText, Diagram, linkState } from './cluster_diagram.tsx';
 import { Drill } from './cluster_drill.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
@@ -145,6 +146,7 @@ function Nodes({
               </div>
             ),
           },
+          ...(nodes.some(hasAbilities) ? [{ label: t('Internet'), cell: (node: ClusterNode) => <ServerAbilities node={node} /> }] : []),
           {
             label: t('Health'),
             cell: (node) => (

@@ -67,6 +67,22 @@ function mailFixes({ name }: Finding): Row[] {
       { path: ['queue'], label: t('See the queue'), advice: t('Read why the messages are waiting, then retry or drop them.') },
     ],
     [
+      ['cannot-receive'],
+      {
+        path: ['nodes'],
+        label: t('See the nodes'),
+        advice: t('Open or forward port 25 of one server, and check the address record of its name.'),
+      },
+    ],
+    [
+      ['cannot-send'],
+      {
+        path: ['relays'],
+        label: t('Add a relay'),
+        advice: t('Ask the provider of one server to unblock outbound port 25, or use a relay.'),
+      },
+    ],
+    [
       ['relay-*'],
       { path: ['relays'], label: t('Check the relay'), advice: t('Correct the address and login of the relay, then test it.') },
     ],

@@ -42,6 +42,14 @@ export interface Status {
   trouble?: string | null;
 }
 
+export type Ability = 'yes' | 'no' | 'unknown';
+
+export interface Abilities {
+  accepts: Ability;
+  sends: Ability;
+  serves: Ability;
+}
+
 export interface ClusterNode {
   id: string;
   name: string;
@@ -51,6 +59,7 @@ export interface ClusterNode {
   version?: string | null;
   addresses?: string[];
   users?: string[] | null; // of a limited node
+  abilities?: Abilities | null; // of a server
   trouble?: string | null;
   link?: {
     connected: boolean;
