@@ -199,7 +199,7 @@ class NatSite:
         return namespaces.inside(f"/run/netns/{self.router}")
 
     def configure_router(self):
-        forward = f'iifname "wire" tcp dport {listed(self.forwarded)} dnat to {OFFICE}' if self.forwarded else ""
+        forward = f'ip daddr {self.address} tcp dport {listed(self.forwarded)} dnat to {OFFICE}' if self.forwarded else ""
         nft(self.router, f"""table ip router {{
             chain arriving {{ type nat hook prerouting priority dstnat; {forward}
             }}
@@ -237,7 +237,9 @@ class NatSite:
         ip("-netns", self.router, "address", "delete", f"{self.address}/24", "dev", "wire")
         ip("-netns", self.router, "address", "add", f"{address}/24", "dev", "wire")
         ip("-netns", self.router, "route", "replace", "default", "via", "203.0.113.254")
+        ip("neighbour", "flush", "to", self.address)
         self.address = address
+        self.configure_router()
 
     def firewall(self, member, inbound=(), outbound=()):
         """Closes exactly these ports on the member's host."""

@@ -145,6 +145,7 @@ unit_tests = {
   'merge/merge_tables': ['merge_help.c'],
   'merge/sealed_forms': ['merge_help.c', 'seal_help.c'],
   'msgtrace/msgtrace': [],
+  'node/ability_rules': [],
   'node/greylist': [],
   'node/setting_up': [],
   'node/thinning_list': ['box_help.c'],
