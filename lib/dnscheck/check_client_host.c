@@ -3,6 +3,8 @@
 
 #include "lib/base/banned.h"
 
+#define PURPOSE "gives mail clients one name for all servers"
+
 bool zone_has_shared_name(const struct zone_facts *f)
 {
 	return f->client_host.len > 0 && !zone_find_host(f, f->client_host);
@@ -34,45 +36,39 @@ static bool has_public_server(const struct dns_source *w, const struct zone_fact
 	return false;
 }
 
+/* Returns one of the answer's private addresses, or nothing. */
+static struct view find_private(const struct zone_addresses *answer)
+{
+	for (size_t i = 0; i < answer->n; i++)
+		if (zone_address_is_private(answer->at[i]))
+			return answer->at[i];
+	return VIEW_NONE;
+}
+
+/* A server behind a router takes any private address for its entry, which has a check of its own.  In a signed zone,
+ * the entry fails validation, and its address is not shown. */
 const struct zone_host *zone_find_host_entry(const struct dns_source *w, const struct zone_facts *f,
 					     const struct zone_addresses *answer, struct arena *arena)
 {
-	const struct zone_host *h = f->is_authoritative ? NULL : find_by_lan_address(f, answer);
+	const struct zone_host *h = find_by_lan_address(f, answer), *self = zone_find_host(f, f->self);
 
-	return h && has_public_server(w, f, arena) ? h : NULL;
+	if (!h && self && self->fitness[ZONE_SERVER] == ZONE_UNFIT && (answer->bogus || find_private(answer).len > 0))
+		h = self;
+	return h && !f->is_authoritative && has_public_server(w, f, arena) ? h : NULL;
 }
 
-#define PURPOSE "gives mail clients one name for all servers"
-
-static void add_host_entry(struct check *c, const struct zone_addresses *answer, const struct zone_host *h)
+static void add_host_entry(struct check *c, const struct zone_addresses *answer)
 {
-	const struct view *address = h->lan;
-	struct zone_entry *e;
+	const struct view address = find_private(answer);
+	struct zone_entry *e =
+		check_add(c, ZONE_BETTER, c->facts->client_host, address.len == 16 ? "AAAA" : "A", PURPOSE);
 
-	while (!zone_addresses_have(answer, *address))
-		address++;
-	e = check_add(c, ZONE_BETTER, c->facts->client_host, address->len == 16 ? "AAAA" : "A", PURPOSE);
-	e->value = zone_address_text(*address, c->arena);
+	if (address.len > 0)
+		e->value = zone_address_text(address, c->arena);
+	else
+		e->state = ZONE_UNKNOWN;
 	e->only_advice = true;
-	e->note = check_print(c, "the local router leads to %.*s; check the public records on another server",
-			      VIEW_FMT(h->name));
-}
-
-/* In a signed zone, a host entry fails validation, and its address is not shown.  The names of the servers validate. */
-static bool is_hidden_by_dnssec(const struct check *c, const struct zone_addresses *answer)
-{
-	const struct zone_host *self = zone_find_host(c->facts, c->facts->self);
-
-	return answer->bogus && !c->bogus && self && self->fitness[ZONE_SERVER] == ZONE_UNFIT;
-}
-
-static void add_hidden_name(struct check *c)
-{
-	struct zone_entry *e = check_add(c, ZONE_BETTER, c->facts->client_host, "A", PURPOSE);
-
-	e->state = ZONE_UNKNOWN;
-	e->only_advice = true;
-	e->note = VIEW("an entry in the local router fails DNSSEC validation; check this name on another server");
+	e->note = VIEW("the local router answers for this name; check its public records on another server");
 }
 
 /* The public records. ---------------------------------------------------------------------------------------------- */
@@ -156,17 +152,13 @@ static void add_servers(struct check *c, const struct zone_addresses *published)
 
 void check_client_host(struct check *c)
 {
-	const struct zone_host *local;
 	struct zone_addresses answer;
 
 	if (!zone_has_shared_name(c->facts))
 		return;
 	zone_addresses_find(c->world, c->facts->client_host, c->arena, &answer);
-	local = zone_find_host_entry(c->world, c->facts, &answer, c->arena);
-	if (local)
-		add_host_entry(c, &answer, local);
-	else if (is_hidden_by_dnssec(c, &answer))
-		add_hidden_name(c);
+	if (zone_find_host_entry(c->world, c->facts, &answer, c->arena))
+		add_host_entry(c, &answer);
 	else
 		add_servers(c, &answer);
 }

@@ -29,17 +29,17 @@ static void follow_name(struct check *c, struct view name, struct zone_lead *lea
 	struct zone_addresses a;
 
 	zone_addresses_find(c->world, name, c->arena, &a);
-	lead->is_unknown |= a.silent;
 	if (a.ttl_s > lead->ttl_s)
 		lead->ttl_s = a.ttl_s;
 	if (!h && a.n > 0)
 		h = zone_find_host(f, a.canonical);
-	if (!h) {
+	if (!h && view_equal_nocase(a.canonical, f->client_host)) {
 		h = zone_find_host_entry(c->world, f, &a, c->arena);
 		lead->is_host_entry |= h != NULL;
 	}
+	lead->is_unknown |= a.silent && !lead->is_host_entry;
 	if (h)
-		lead->to[h - f->hosts] |= a.n > 0;
+		lead->to[h - f->hosts] |= a.n > 0 || lead->is_host_entry;
 	else if (a.n > 0)
 		mark_by_address(c, &a, lead);
 }

@@ -46,7 +46,6 @@ struct dns_failover {
 	int64_t due_ms;    /* of the next one; all times are on the monotonic clock */
 	unsigned failures; /* in a row */
 	bool was_away;     /* (F5): it has not been listed since its outage */
-	int64_t linked_ms; /* (F8): since when it has had a link to a server; 0: it has none */
 	struct outages outages;
 
 	pthread_mutex_t lock; /* for the rest */
@@ -345,6 +344,7 @@ static enum fail make_plan(void *arg, const struct dns_source *resolver, const s
 		return FAIL_NONE;
 	if (self && is_barred(self)) {
 		r->failover->outages.n = 0;
+		r->failover->was_away = true; /* the listed servers may fail meanwhile (F5) */
 		return FAIL_NONE;
 	}
 	f = examine(r, &request, why);
@@ -419,18 +419,13 @@ static bool has_certificate(struct node_host *host, const struct conf *conf)
 	return has;
 }
 
-/* The verdict takes a link, so the wait begins with one. */
-static bool awaits_own_verdict(struct failover_round *r)
+/* (F8) */
+static bool awaits_own_verdict(const struct failover_round *r)
 {
-	struct dns_failover *f = r->failover;
-	const struct record *own = cluster_table_find(&r->nodes, view_str(node_hex(identity_id(f->host->identity)).s));
-	bool is_linked = false;
-
 	for (unsigned i = 0; i < r->cluster.n_peers; i++)
-		is_linked |= r->cluster.peers[i].connected;
-	f->linked_ms = !is_linked ? 0 : f->linked_ms ? f->linked_ms : r->began_ms;
-	return is_linked && abilities_of_record(own).serves == ABILITY_UNKNOWN &&
-	       r->began_ms - f->linked_ms < HOST_ROLES_WAIT_S * 1000L;
+		if (r->cluster.peers[i].connected)
+			return host_roles_awaits_own_verdict(r->failover->host);
+	return false;
 }
 
 static void compare_if_due(struct failover_round *r, const struct conf *conf)

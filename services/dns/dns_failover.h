@@ -16,7 +16,7 @@
  *      load balancer.
  * (F7) A server is *barred* if clients cannot reach it, or it is being replaced, while another server serves them
  *      (host_roles.h).  It changes nothing, and a listed server withdraws its addresses at once, despite a link.
- * (F8) A server with a link adds its addresses only after the first verdict on its abilities, if that comes in time. */
+ * (F8) A server with a link adds its addresses only after the first verdict on its abilities. */
 #ifndef SERVICES_DNS_DNS_FAILOVER_H
 #define SERVICES_DNS_DNS_FAILOVER_H
 

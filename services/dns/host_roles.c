@@ -1,5 +1,8 @@
 #include "services/dns/host_roles.h"
 
+#include "mailbox/system_account.h"
+#include "services/system/cluster_table.h"
+
 #include "lib/base/banned.h"
 
 static enum zone_fitness judge_fitness(enum ability a, enum zone_fitness if_unknown)
@@ -53,9 +56,20 @@ void host_roles_assign(struct zone_host *hosts, const struct abilities *abilitie
 	keep_one_listed(hosts, n);
 }
 
-bool host_roles_has_verdict(struct abilities a)
+static bool has_verdict(struct abilities a)
 {
 	return a.serves != ABILITY_UNKNOWN || a.accepts != ABILITY_UNKNOWN;
+}
+
+bool host_roles_awaits_own_verdict(struct node_host *host)
+{
+	const struct node_id *me = identity_id(host->identity);
+	struct directory *d = host->directory(host);
+	const bool has_peers = directory_holds(d, me, CLUSTER_HOME) && cluster_table_is_shared(d, me);
+
+	directory_unref(&d);
+	return has_peers && !ability_table_is_checked(host->abilities) &&
+	       !has_verdict(ability_table_get(host->abilities, me));
 }
 
 /* The date of joining is by another node's clock, which may be ahead. */
@@ -63,5 +77,5 @@ bool host_roles_awaits_verdict(const struct directory_node *member, const struct
 {
 	const bool is_new = member->created > now_s - HOST_ROLES_WAIT_S && member->created < now_s + HOST_ROLES_WAIT_S;
 
-	return is_new && directory_node_is_server(member) && !host_roles_has_verdict(abilities_of_record(registered));
+	return is_new && directory_node_is_server(member) && !has_verdict(abilities_of_record(registered));
 }

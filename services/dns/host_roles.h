@@ -13,6 +13,7 @@
 
 #include "lib/dnscheck/zone.h"
 #include "replicate/cluster/abilities.h"
+#include "replicate/cluster/host.h"
 
 /* How long a new server's records and first certificate wait for its first verdict, which may never come; ours. */
 #define HOST_ROLES_WAIT_S 90
@@ -21,8 +22,8 @@
  * `is_unlisted` whether it has asked for that. */
 void host_roles_assign(struct zone_host *hosts, const struct abilities *abilities, size_t n);
 
-/* True if it is known whether the server can be reached. */
-bool host_roles_has_verdict(struct abilities a);
+/* True if this node has other servers, and has yet to test with them whether it can be reached. */
+bool host_roles_awaits_own_verdict(struct node_host *host);
 /* True if the member has just joined, and its first verdict is due.  `registered` is its record of DNS_NODES_TABLE, or
  * NULL. */
 bool host_roles_awaits_verdict(const struct directory_node *member, const struct record *registered, int64_t now_s);

@@ -111,6 +111,7 @@ unit_tests = {
   'lib/webpush': [],
   'lib/when': [],
   'lib/zone': ['dns_facts.c'],
+  'lib/zone_roles': ['dns_facts.c'],
   'mailbox/acl': [],
   'mailbox/delegates': [],
   'mailbox/deleted': [],
