@@ -9,6 +9,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/periodic.h"
 #include "mailbox/system_account.h"
+#include "replicate/cluster/abilities.h"
 #include "services/dns/dkim_keys.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_upkeep.h"
@@ -28,14 +29,17 @@ struct verdict {
 	int64_t checked_ms; /* monotonic clock */
 	char *wrong;        /* "MX example.org is missing, …"; "": all are correct */
 	char *source;       /* an address of this node that lacks a record, or "" */
+	char *stale;        /* "MX example.org, …": the records that are to be removed, or "" */
 	char *web_hosts;    /* the names at which this node answers HTTPS, each followed by a space */
 	bool unknown;       /* the lookup of a required record got no answer */
+	bool is_outdated;   /* the servers or their abilities have changed since */
 };
 
 struct dns_watch {
 	struct node_host *host;
 	struct periodic *job;
 	atomic_bool asked;
+	struct oid servers; /* a hash of the members and their abilities at the last run */
 	pthread_mutex_t lock;
 	struct verdict *verdicts;
 };
@@ -52,7 +56,7 @@ static struct verdict *find(const struct dns_watch *w, struct view domain)
 
 /* What one check has found, as in struct verdict. */
 struct dns_findings {
-	struct view wrong, source, web_hosts;
+	struct view wrong, source, stale, web_hosts;
 	bool unknown;
 };
 
@@ -78,33 +82,51 @@ static void keep(struct dns_watch *w, struct view domain, struct dns_findings fo
 	}
 	keep_text(&v->wrong, found.wrong, found.unknown);
 	keep_text(&v->source, found.source, found.unknown);
+	keep_text(&v->stale, found.stale, found.unknown);
 	keep_text(&v->web_hosts, found.web_hosts, found.unknown);
 	v->unknown = found.unknown;
+	v->is_outdated = false;
 	v->checked_ms = clock_steady_ms(w->host->clock);
 	pthread_mutex_unlock(&w->lock);
 }
 
 /* Lists a set of records once: a domain has an MX record for each node. */
+static void put_once(struct buf *list, const char *text)
+{
+	if (view_search(buf_view(list), 0, view_str(text)) == SIZE_MAX)
+		buf_printf(list, "%s%s", list->len ? ", " : "", text);
+}
+
 static void put_wrong_record(const struct zone_entry *e, struct buf *list)
 {
 	char text[RECORDS_MAX_B];
 
 	(void)snprintf(text, sizeof(text), "%s %.*s is %s", e->type, VIEW_FMT(e->name),
 		       e->state == ZONE_MISSING ? "missing" : "wrong");
-	if (view_search(buf_view(list), 0, view_str(text)) == SIZE_MAX)
-		buf_printf(list, "%s%s", list->len ? ", " : "", text);
+	put_once(list, text);
+}
+
+static void put_stale_record(const struct zone_entry *e, struct buf *list)
+{
+	char text[RECORDS_MAX_B];
+
+	(void)snprintf(text, sizeof(text), "%s %.*s", e->type, VIEW_FMT(e->name));
+	put_once(list, text);
 }
 
 void dns_watch_note(struct dns_watch *w, struct view domain, const struct zone_entry *first)
 {
 	struct dns_findings found = { 0 };
-	struct buf wrong, web_hosts;
+	struct buf wrong, stale, web_hosts;
 
 	buf_init(&web_hosts, SIZE_MAX);
 	buf_init(&wrong, RECORDS_MAX_B);
+	buf_init(&stale, RECORDS_MAX_B);
 	for (const struct zone_entry *e = first; e; e = e->next) {
 		if (e->is_served_here)
 			buf_printf(&web_hosts, "%.*s ", VIEW_FMT(e->name));
+		if (e->state == ZONE_STALE)
+			put_stale_record(e, &stale);
 		if (e->group != ZONE_NEEDED && e->source.len == 0)
 			continue;
 		found.unknown |= e->state == ZONE_UNKNOWN && e->found.len == 0;
@@ -116,19 +138,19 @@ void dns_watch_note(struct dns_watch *w, struct view domain, const struct zone_e
 			found.source = e->source;
 	}
 	found.wrong = buf_view(&wrong);
+	found.stale = buf_view(&stale);
 	found.web_hosts = buf_view(&web_hosts);
 	keep(w, domain, found);
 	buf_finish(&web_hosts);
+	buf_finish(&stale);
 	buf_finish(&wrong);
 }
 
 /* The thread. ------------------------------------------------------------------------------------------------------ */
 
-/* True if the check applies.  A node that only listens on loopback and has no resolver configured is a test
- * installation, which should not query the Internet. */
 static bool is_wanted(const struct node_host *host, const struct directory *d, const struct node_policy *p)
 {
-	return (host->n_services > 0 || host->dns.n_servers > 0) && !health_is_ignored(p, HEALTH_DNS) &&
+	return dns_check_is_wanted(host) && !health_is_ignored(p, HEALTH_DNS) &&
 	       directory_holds(d, identity_id(host->identity), CLUSTER_HOME);
 }
 
@@ -146,7 +168,9 @@ static bool is_due(struct dns_watch *w, struct view domain, bool asked)
 
 	pthread_mutex_lock(&w->lock);
 	v = find(w, domain);
-	if (v && (v->wrong[0] || v->source[0] || v->unknown))
+	if (v && v->is_outdated)
+		v = NULL;
+	if (v && (v->wrong[0] || v->source[0] || v->stale[0] || v->unknown))
 		due = (clock_steady_ms(w->host->clock) - v->checked_ms) / 1000 >= (asked ? ASKED_BAD_S : BAD_AGAIN_S);
 	else if (v)
 		due = (clock_steady_ms(w->host->clock) - v->checked_ms) / 1000 >= (asked ? ASKED_GOOD_S : GOOD_AGAIN_S);
@@ -184,6 +208,39 @@ static bool check_domain(struct dns_watch *w, struct view domain, struct arena *
 	return answers;
 }
 
+static struct oid hash_servers(struct node_host *host, const struct directory *d)
+{
+	struct directory_node m;
+	struct oid hash;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		if (directory_node_at(d, i, &m) && m.n_grants == 0) {
+			const struct abilities a = ability_table_get(host->abilities, &m.id);
+
+			buf_printf(&b, "%.*s %d %d%d%d\n", VIEW_FMT(m.name), m.left, a.accepts, a.serves, a.sends);
+		}
+	}
+	hash = object_id(OBJECT_BLOB, buf_view(&b));
+	buf_finish(&b);
+	return hash;
+}
+
+/* Which records are needed depends on the servers. */
+static void follow_servers(struct dns_watch *w, const struct directory *d)
+{
+	const struct oid servers = hash_servers(w->host, d);
+
+	if (oid_equal(&servers, &w->servers))
+		return;
+	w->servers = servers;
+	pthread_mutex_lock(&w->lock);
+	for (struct verdict *v = w->verdicts; v; v = v->hh.next)
+		v->is_outdated = true;
+	pthread_mutex_unlock(&w->lock);
+}
+
 static void check_due_domains(void *ctx)
 {
 	struct dns_watch *w = ctx;
@@ -197,6 +254,7 @@ static void check_due_domains(void *ctx)
 	host->policy(host, &policy);
 	n = is_wanted(host, d, &policy) ? directory_count(d, DIRECTORY_DOMAINS) : 0;
 	conf_unref(&policy.conf);
+	follow_servers(w, d);
 	arena_init(&arena);
 	for (size_t i = 0; i < n && !periodic_is_stopping(w->job); i++) {
 		struct view domain = ascii_name(d, i, &arena);
@@ -234,6 +292,7 @@ void dns_watch_destroy(struct dns_watch **at)
 		mem_free(v->domain);
 		mem_free(v->wrong);
 		mem_free(v->source);
+		mem_free(v->stale);
 		mem_free(v->web_hosts);
 		mem_free(v);
 	}
@@ -255,6 +314,12 @@ static void report_domain(struct health *h, struct view domain, const struct ver
 				      VIEW_FMT(domain)),
 			"disable its IP version with outbound_ip, or publish the records that this node lists: %s dns %.*s",
 			called(), VIEW_FMT(domain));
+	if (v && v->stale[0])
+		health_fix(h,
+			   health_report(h, HEALTH_DNS_STALE, domain,
+					 "DNS records of %.*s lead to a server that has left or cannot be reached: %s",
+					 VIEW_FMT(domain), v->stale),
+			   "remove the stale records listed by: %s dns %.*s", called(), VIEW_FMT(domain));
 	if (v && v->wrong[0])
 		health_fix(h,
 			   health_report(h, HEALTH_DNS, domain, "required DNS records for %.*s are incorrect: %s",

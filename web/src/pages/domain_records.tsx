@@ -13,7 +13,7 @@ import { PlainTable } from '../table.tsx';
 
 interface DnsRecord {
   group: 'needed' | 'better' | 'later';
-  state: 'right' | 'missing' | 'differs' | 'unknown';
+  state: 'right' | 'missing' | 'differs' | 'unknown' | 'stale';
   purpose: string;
   name: string;
   type: string;
@@ -66,6 +66,7 @@ function State({ record: { state, group } }: { record: DnsRecord }): JSX.Element
     missing: isRequired ? [t('missing'), 'bad'] : [t('not set'), ''],
     differs: [t('differs'), isRequired ? 'bad' : 'warn'],
     unknown: [t('unknown'), ''],
+    stale: [t('to be removed'), 'warn'],
   }[state];
 
   return <span class={`mark ${kind}`}>{text}</span>;
@@ -78,7 +79,8 @@ function RecordTable({ records, domain }: { records: DnsRecord[]; domain: string
     ['later', t('Optional'), t('Add these once the other records are correct.')],
   ] as const;
   const [[shown, title, lead], show] = useState<(typeof groups)[number]>(groups[0]);
-  const of = (name: string): DnsRecord[] => records.filter(({ group }) => group === name);
+  // A stale record needs attention, so it stands with the required ones.
+  const of = (name: string): DnsRecord[] => records.filter(({ group, state }) => (state === 'stale' ? 'needed' : group) === name);
   const progress = (some: DnsRecord[]): string =>
     t('{part} of {total}', { part: some.filter(({ state }) => state === 'right').length, total: some.length });
 
@@ -151,6 +153,11 @@ export function DomainRecords({ name }: { name: string }): JSX.Element {
           <>
             {records.every(({ state }) => state === 'unknown') && (
               <ErrorMessage>{t('DNS lookups failed, so the published records are unknown.')}</ErrorMessage>
+            )}
+            {records.some(({ state }) => state === 'stale') && (
+              <ErrorMessage>
+                {t('Some records lead to a server that has left or cannot be reached. Remove them at your DNS provider.')}
+              </ErrorMessage>
             )}
             {!records.some((record) => record.name.includes('._domainkey.')) && (
               <p>
