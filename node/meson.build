@@ -3,7 +3,8 @@ uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme',
   'filter/bayes/features.h', 'filter/score', 'helper', 'smtpd', 'imapd', 'popd', 'httpd', 'queue',
   'queue/outbound/entry_repair.h', 'queue/outbound/port_check.h',
   'conf', 'import/sources', 'import/imap_connection.h', 'import/observer.h',
-  'ical', 'groupware', 'services/system', 'services/credentials', 'services/ldap', 'services/dns', 'lib/dnscheck/address.h']
+  'ical', 'groupware', 'services/system', 'services/credentials', 'services/ldap', 'services/dns',
+  'lib/dnscheck/address.h', 'lib/dnscheck/zone.h']
 public = ['account_hold.h', 'budget.h', 'catch_up.h', 'client_address.h', 'client_policy.h', 'core_dumps.h', 'dnsbl_health.h',
   'jobs/ability_rules.h', 'jobs/ability_watch.h', 'jobs/booking.h', 'jobs/short_disk.h', 'jobs/subscribing.h',
   'jobs/clock_record.h', 'jobs/forgetting.h', 'jobs/indexing.h', 'jobs/maintenance.h', 'jobs/outlining.h',

@@ -2,6 +2,7 @@
 #include "admin/commands/node/certificate.h"
 #include "admin/health/checks.h"
 #include "conf/conf.h"
+#include "services/dns/dns_check.h"
 
 #include "lib/base/banned.h"
 
@@ -53,6 +54,12 @@ static void check_expiry(struct health *h, const struct tls_context *tls)
 			      : "the node orders a new one automatically");
 }
 
+/* A server that cannot be reached needs no certificate for its own name. */
+static bool needs_only_client_host(const struct health *h)
+{
+	return h->policy.conf->client_host && dns_check_is_closed(h->host);
+}
+
 static void check_trust(struct health *h, const struct tls_context *tls)
 {
 	const struct node_host *host = h->host;
@@ -63,7 +70,7 @@ static void check_trust(struct health *h, const struct tls_context *tls)
 		health_fix(h,
 			   health_report(h, HEALTH_CERTIFICATE_ORDER_FAILED, VIEW_NONE,
 					 "no TLS certificate can be ordered, because the DNS has no address for %s",
-					 host->name),
+					 needs_only_client_host(h) ? h->policy.conf->client_host : host->name),
 			   "publish an A or AAAA record for that name; the node checks once a minute");
 	if (!certificate_is_self_signed(tls) || (host->n_services == 0 && health_is_laptop(h)))
 		return;
@@ -72,6 +79,11 @@ static void check_trust(struct health *h, const struct tls_context *tls)
 	if (!uses_acme(h->host))
 		health_fix(h, f, "to get one from Let's Encrypt, set tls { acme = yes } and listen { http } in %s",
 			   host->conf_path);
+	else if (!h->policy.conf->client_host && dns_check_is_closed(h->host))
+		health_fix(
+			h, f,
+			"this server cannot be reached from the Internet, so it needs a shared name: %s config set client_host NAME",
+			called());
 	else
 		health_fix(h, f, "wait: the node orders a trusted one automatically");
 }
@@ -80,13 +92,17 @@ static void check_trust(struct health *h, const struct tls_context *tls)
 static void check_client_host(struct health *h, const struct tls_context *tls)
 {
 	const char *name = h->policy.conf->client_host;
+	struct health_finding *f;
 
-	if (name && h->status.running && h->status.certificate.state == CERTIFICATE_BY_HAND &&
-	    !tls_context_names(tls, view_str(name)))
-		health_fix(h,
-			   health_report(h, HEALTH_CERTIFICATE_NAME_MISSING, VIEW_NONE,
-					 "the TLS certificate is not valid for %s", name),
-			   "install a certificate for both %s and %s", h->host->name, name);
+	if (!name || !h->status.running || h->status.certificate.state != CERTIFICATE_BY_HAND ||
+	    tls_context_names(tls, view_str(name)))
+		return;
+	f = health_report(h, HEALTH_CERTIFICATE_NAME_MISSING, VIEW_NONE, "the TLS certificate is not valid for %s",
+			  name);
+	if (needs_only_client_host(h))
+		health_fix(h, f, "install a certificate for %s", name);
+	else
+		health_fix(h, f, "install a certificate for both %s and %s", h->host->name, name);
 }
 
 void health_check_web_hosts(struct health *h, struct view names)

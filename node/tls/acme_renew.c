@@ -5,6 +5,7 @@
 
 #include "lib/acme/acme.h"
 #include "lib/base/backoff.h"
+#include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
 #include "lib/confine/broker.h"
@@ -16,6 +17,8 @@
 #include "replicate/cluster/datafile.h"
 #include "replicate/cluster/links.h"
 #include "services/dns/dns_challenge.h"
+#include "services/dns/dns_check.h"
+#include "services/dns/host_roles.h"
 
 #include "lib/base/banned.h"
 
@@ -34,6 +37,8 @@
 
 /* Polling intervals. */
 #define UNKNOWN_S    60    /* DNS, while the node's name or `client_host` does not resolve */
+#define VERDICT_S    2     /* this node's abilities, while the first verdict is awaited (C4) */
+#define ABILITIES_S  60    /* the same afterwards */
 #define LACKING_S    3600  /* DNS, while another name does not resolve */
 #define WEB_HOSTS_S  600   /* DNS, for the web hosts */
 #define WINDOW_MAX_S 86400 /* renewal window: the maximum, in case the clock was set back */
@@ -53,7 +58,8 @@ struct certifying {
 	/* Used only by the job: */
 	struct acme_state state;
 	char *server;                       /* the CA that `state` is about */
-	bool unknown;                       /* the node's name does not resolve */
+	bool unknown;                       /* the name that the node needs most does not resolve */
+	bool is_closed;                     /* as dns_check_is_closed */
 	int64_t look_s;                     /* earliest next DNS check (unix); 0: at once */
 	struct certificate_names web_hosts; /* as in certificate_names.h */
 	int64_t web_look_ms;                /* when they are next looked up, on the monotonic clock */
@@ -211,11 +217,18 @@ static bool is_urgent(const struct certifying *c, struct view pem)
 	return now >= acme_age_s(pem, AGE_LATE) || (now >= renewal && renewal < acme_age_s(pem, AGE_EARLY));
 }
 
+static enum own_name judge_own_name(const struct certifying *c, struct view pem)
+{
+	return !c->is_closed ? OWN_NAME_NEEDED : acme_names(pem, c->node->name) ? OWN_NAME_OPTIONAL : OWN_NAME_OMITTED;
+}
+
 static void name_failed(void *ctx, const char *name, const struct failure *why)
 {
 	struct ca_call *call = ctx;
 	const bool keeps = acme_names(call->pem, name) && !is_urgent(call->c, call->pem);
 
+	if (call->c->is_closed && strcasecmp(name, call->c->node->name) == 0)
+		return;
 	log_say(LOG_WARN, "certificate-name-failed", "name", name, "error", why->text, NULL);
 	if (call->name_failure.class == FAIL_NONE || keeps)
 		(void)fail_with(&call->name_failure, FAIL_REFUSED, "%s: %s", name, why->text);
@@ -465,7 +478,7 @@ static bool awaits_client_host(const struct certifying *c, const struct conf *co
 
 static bool is_lacking(const struct certifying *c, const struct conf *conf, struct view pem)
 {
-	return !acme_names(pem, c->node->name) || lacks_client_host(conf, pem) ||
+	return (!c->is_closed && !acme_names(pem, c->node->name)) || lacks_client_host(conf, pem) ||
 	       count_covered(pem, conf->acme_names, conf->n_acme_names) < conf->n_acme_names ||
 	       count_covered(pem, c->web_hosts.at, c->web_hosts.n) < c->web_hosts.n;
 }
@@ -501,13 +514,45 @@ static int64_t ask_due_s(const struct certifying *c, struct view pem)
 
 /* The job. --------------------------------------------------------------------------------------------------------- */
 
+/* (C4).  Without a link no verdict comes, and the order goes ahead. */
+static bool awaits_verdict(const struct certifying *c)
+{
+	struct node *n = c->node;
+
+	return clock_steady_ms(n->clock) - n->started_ms < HOST_ROLES_WAIT_S * 1000L &&
+	       host_roles_awaits_own_verdict(n->host);
+}
+
+/* A change counts as a reload: other names are needed now, and what has failed may be moot. */
+static void follow_abilities(struct certifying *c, const struct conf *conf)
+{
+	const bool is_closed = conf->acme_contact && dns_check_is_closed(c->node->host);
+
+	if (is_closed == c->is_closed)
+		return;
+	c->is_closed = is_closed;
+	c->unknown = false;
+	if (c->web_look_ms == 0)
+		return; /* a restart shortens no pause */
+	atomic_store(&c->reloaded, true);
+	pthread_mutex_lock(&c->lock);
+	c->mended = true;
+	pthread_mutex_unlock(&c->lock);
+}
+
+/* True if the node cannot be reached, and has no other name than its own to order. */
+static bool has_no_name(const struct certifying *c, const struct conf *conf, struct view pem)
+{
+	return c->is_closed && pem.len == 0 && !conf->client_host && conf->n_acme_names == 0 && !conf->acme_dns;
+}
+
 /* Checks the DNS first: an order for names that do not resolve would fail. */
 static void look_and_order(struct certifying *c, const struct conf *conf, struct view pem)
 {
 	struct certificate_names names;
 
-	certificate_names_find(c->node, conf, &c->web_hosts, &names);
-	c->unknown = !names.has_own;
+	certificate_names_find(c->node, conf, judge_own_name(c, pem), &c->web_hosts, &names);
+	c->unknown = c->is_closed ? names.n == 0 : !names.has_own;
 	if (c->unknown && (names.n == 0 || renewal_s(c, pem) > now_s(c) || pem.len == 0)) {
 		c->look_s = now_s(c) + UNKNOWN_S;
 	} else if (is_needed(c, pem, names.at, names.n)) {
@@ -540,7 +585,7 @@ static void find_web_hosts(struct certifying *c, const struct conf *conf, struct
 		return;
 	c->web_look_ms = now_ms + WEB_HOSTS_S * 1000L;
 	if (conf->acme_contact && listens(conf, LISTEN_HTTPS))
-		certificate_names_find_web_hosts(c->node, conf, &c->web_hosts);
+		certificate_names_find_web_hosts(c->node, conf, judge_own_name(c, pem), &c->web_hosts);
 	else
 		certificate_names_finish(&c->web_hosts);
 	pthread_mutex_lock(&c->lock);
@@ -582,7 +627,8 @@ static void assess(struct certifying *c, const struct conf *conf, struct buf *pe
 		*ask_s = ask_due_s(c, buf_view(pem));
 		if (c->mended)
 			c->look_s = 0;
-		*order_s = due_s(c, conf, buf_view(pem), c->mended);
+		if (!has_no_name(c, conf, buf_view(pem)))
+			*order_s = due_s(c, conf, buf_view(pem), c->mended);
 	}
 	tell(c, *ask_s > now_s(c) && *order_s <= now_s(c), pem->len > 0,
 	     awaits_client_host(c, conf, buf_view(pem)) ? renewal_s(c, buf_view(pem)) : *order_s);
@@ -594,10 +640,13 @@ static void run_renewal(void *ctx)
 	struct certifying *c = ctx;
 	struct conf *conf = node_conf(c->node);
 	int64_t ask_s, order_s, next_s;
-	bool asks, orders;
+	bool asks, orders, waits;
 	struct buf pem;
 
 	buf_init(&pem, FILE_MAX);
+	/* Asked first, so that a verdict which comes in between is not missed. */
+	waits = conf->acme_contact && awaits_verdict(c);
+	follow_abilities(c, conf);
 	pthread_mutex_lock(&c->lock);
 	if (c->web_look_ms == 0) /* after a start, the status does not wait for the lookups below */
 		assess(c, conf, &pem, &ask_s, &order_s);
@@ -605,8 +654,9 @@ static void run_renewal(void *ctx)
 	find_web_hosts(c, conf, buf_view(&pem));
 	pthread_mutex_lock(&c->lock);
 	assess(c, conf, &pem, &ask_s, &order_s);
+	waits = waits && pem.len == 0;
 	asks = ask_s <= now_s(c);
-	orders = !asks && order_s <= now_s(c);
+	orders = !asks && !waits && order_s <= now_s(c);
 	c->mended = c->mended && !orders;
 	pthread_mutex_unlock(&c->lock);
 	if (asks)
@@ -614,10 +664,12 @@ static void run_renewal(void *ctx)
 	else if (orders)
 		look_and_order(c, conf, buf_view(&pem));
 	next_s = ask_s < order_s ? ask_s : order_s;
-	if (conf->acme_contact && listens(conf, LISTEN_HTTPS) && next_s > now_s(c) + WEB_HOSTS_S)
-		next_s = now_s(c) + WEB_HOSTS_S + 1;
+	if (conf->acme_contact && next_s > now_s(c) + ABILITIES_S)
+		next_s = now_s(c) + ABILITIES_S;
 	if (asks || orders)
 		periodic_next_in(c->job, 0);
+	else if (waits)
+		periodic_next_in(c->job, VERDICT_S * 1000L);
 	else if (next_s != NEVER_S)
 		periodic_next_at(c->job, next_s);
 	buf_finish(&pem);

@@ -5,11 +5,13 @@
  * as the server advises (acme_get_window) or, without such advice, after two thirds of the lifetime.  The job then
  * installs the certificate.  Orders never overlap, since only one process serves a data directory.
  *
- * Nothing is ordered while the node's name does not resolve: the CA would only count another failure.
+ * Nothing is ordered while the node's name does not resolve: the CA would only count another failure.  A server that
+ * cannot be reached from the Internet does not need that name, and proves the others through its peers.
  *
  * (C1) No request goes to the CA before its Retry-After is over, whether the node is reloaded or restarted.
  * (C2) A name that fails is left out of the certificate, and tried again with the same backoff as a failed order.
  * (C3) A certificate that covers such a name is kept, until it nears its end or the CA wants it replaced early.
+ * (C4) A new server's first order waits for the verdict on whether it can be reached.
  *
  * DATA/acme.pem holds the key, the certificate and its chain.  Its first line names the ACME server, so that a change
  * of server in the configuration takes effect at once.  DATA/acme-account.pem is the ACME account key.  DATA/acme-tries

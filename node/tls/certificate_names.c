@@ -52,19 +52,25 @@ static struct dns *create_resolver(struct node *n)
 	return dns_create(&settings);
 }
 
-static bool can_be_validated(struct node *n, const struct conf *conf, struct dns *dns, const char *name)
+static bool is_validated_by_dns(struct node *n, const struct conf *conf, const char *name)
 {
-	return (conf->acme_dns && dns_challenge_is_possible(n->host, name)) || !is_nowhere(dns, name);
+	return conf->acme_dns && dns_challenge_is_possible(n->host, name);
 }
 
-void certificate_names_find(struct node *n, const struct conf *conf, const struct certificate_names *web_hosts,
-			    struct certificate_names *out)
+static bool can_be_validated(struct node *n, const struct conf *conf, struct dns *dns, const char *name)
+{
+	return is_validated_by_dns(n, conf, name) || !is_nowhere(dns, name);
+}
+
+void certificate_names_find(struct node *n, const struct conf *conf, enum own_name own,
+			    const struct certificate_names *web_hosts, struct certificate_names *out)
 {
 	struct dns *dns = create_resolver(n);
 
 	*out = (struct certificate_names){ .at = mem_array(conf->n_acme_names + web_hosts->n + OWN_NAMES,
 							   sizeof(out->at[0])) };
-	out->has_own = can_be_validated(n, conf, dns, n->name);
+	out->has_own = own == OWN_NAME_OMITTED ? is_validated_by_dns(n, conf, n->name)
+					       : can_be_validated(n, conf, dns, n->name);
 	if (out->has_own)
 		add(out, n->name);
 	out->has_client_host = conf->client_host && can_be_validated(n, conf, dns, conf->client_host);
@@ -126,11 +132,12 @@ static void add_if_served(struct web_host_search *s, const char *label, struct v
 		s->found.omitted = name;
 }
 
-void certificate_names_find_web_hosts(struct node *n, const struct conf *conf, struct certificate_names *names)
+void certificate_names_find_web_hosts(struct node *n, const struct conf *conf, enum own_name own,
+				      struct certificate_names *names)
 {
 	static const char *const labels[] = { "mta-sts", "autodiscover", "autoconfig" }; /* the most important first */
 	struct web_host_search s = { .dns = create_resolver(n),
-				     .self = view_str(n->name),
+				     .self = own == OWN_NAME_OMITTED ? VIEW_NONE : view_str(n->name),
 				     .client_host = conf->client_host ? view_str(conf->client_host) : VIEW_NONE,
 				     .before = names,
 				     .found.at = mem_array(CERTIFICATE_NAMES_MAX, sizeof(names->at[0])),

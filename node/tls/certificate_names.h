@@ -16,12 +16,20 @@ struct certificate_names {
 	struct arena arena;
 };
 
+/* Whether the node's own name belongs in the certificate. */
+enum own_name {
+	OWN_NAME_NEEDED,
+	OWN_NAME_OPTIONAL, /* the node cannot be reached, but its certificate has the name: the CA may still reach it */
+	OWN_NAME_OMITTED,  /* the node cannot be reached, so only dns-01 can validate the name */
+};
+
 /* Lists the names, omitting those without a DNS address, which would fail validation except by dns-01.  If the DNS does
  * not answer, none is omitted.  Free with certificate_names_finish.  Blocks. */
-void certificate_names_find(struct node *n, const struct conf *conf, const struct certificate_names *web_hosts,
-			    struct certificate_names *out);
+void certificate_names_find(struct node *n, const struct conf *conf, enum own_name own,
+			    const struct certificate_names *web_hosts, struct certificate_names *out);
 /* Replaces *names, which may be zeros, with the web hosts.  A name stays while the DNS does not answer.  Blocks. */
-void certificate_names_find_web_hosts(struct node *n, const struct conf *conf, struct certificate_names *names);
+void certificate_names_find_web_hosts(struct node *n, const struct conf *conf, enum own_name own,
+				      struct certificate_names *names);
 void certificate_names_finish(struct certificate_names *names);
 
 #endif

@@ -8,7 +8,10 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "conf/conf.h"
 #include "lib/net/tls.h"
+#include "services/dns/dns_check.h"
+#include "services/system/node_host.h"
 
 #include "lib/base/banned.h"
 
@@ -114,11 +117,22 @@ static bool serves_self_signed(struct node_host *h)
 	return is_self_signed;
 }
 
+/* A server that cannot be reached from the Internet is known to its clients only by the shared name. */
+static bool is_for_node(struct node_host *h, X509 *leaf)
+{
+	struct conf *conf = node_host_conf(h);
+	const bool is = X509_check_host(leaf, h->name, 0, 0, NULL) == 1 ||
+			(X509_check_host(leaf, conf_client_host(conf), 0, 0, NULL) == 1 && dns_check_is_closed(h));
+
+	conf_unref(&conf);
+	return is;
+}
+
 static enum fail check_leaf(struct node_host *h, X509 *leaf, struct failure *why)
 {
 	time_t now = (time_t)clock_unix_s(h->clock);
 
-	if (X509_check_host(leaf, h->name, 0, 0, NULL) != 1)
+	if (!is_for_node(h, leaf))
 		return fail_with(why, FAIL_REFUSED, "the certificate is not for this node's name, %s", h->name);
 	if (X509_cmp_time(X509_get0_notAfter(leaf), &now) <= 0)
 		return fail_with(why, FAIL_REFUSED, "the certificate has expired");
