@@ -20,12 +20,22 @@ static const char *const area_names[DRILL_AREAS] = {
 
 /* The report. ------------------------------------------------------------------------------------------------------ */
 
+static void note_abilities(struct drill *d, struct drill_server *s)
+{
+	const struct zone_host *h = zone_find_host(&d->hosts, view_str(s->name));
+
+	s->abilities = ability_table_get(d->ctx->host->abilities, &s->node.id);
+	if (h)
+		memcpy(s->fitness, h->fitness, sizeof(s->fitness));
+}
+
 static void add_server(struct drill *d, const struct directory_node *node)
 {
 	struct drill_server *s = &d->servers[d->n_servers++];
 
 	s->node = *node;
 	s->name = arena_str(&d->arena, dns_check_host_name(node->name, &d->arena));
+	note_abilities(d, s);
 	s->sending = drill_section_create();
 	for (unsigned area = 0; area < DRILL_AREAS; area++) {
 		s->loss[area] = drill_section_create();
@@ -116,6 +126,11 @@ static void add_losses(const struct drill *d)
 
 static void make_report(struct drill *d)
 {
+	struct failure why;
+	const enum fail f = dns_check_find_hosts(d->ctx->host, &d->arena, &d->hosts, &why);
+
+	if (f != FAIL_NONE && f != FAIL_REFUSED)
+		drill_error(d->report, "check and repair this node's data", "%s", why.text);
 	list_servers(d);
 	drill_ask_servers(d);
 	drill_look_up_names(d);

@@ -12,7 +12,8 @@
 #define ADMIN_DRILL_DRILL_H
 
 #include "admin/command_table.h"
-#include "lib/dnscheck/address.h"
+#include "lib/dnscheck/zone.h"
+#include "replicate/cluster/abilities.h"
 
 /* What a loss can break. */
 enum drill_area { DRILL_RECEIVE, DRILL_READ, DRILL_SEND, DRILL_COPIES, DRILL_AREAS };
@@ -21,11 +22,14 @@ struct drill_server {
 	struct directory_node node;
 	const char *name; /* in ASCII */
 	bool is_down;     /* it does not answer, or accepts no mail */
+	bool is_excused;  /* it cannot reach port 25 of the only other server, which may be the one at fault */
 	json_t *facts;    /* its answer to task_drill_server; if it gave none, that of this node */
 	json_t *checks;   /* its port_check of each of the drill's ports; NULL: it made none */
 	json_t *sending;  /* a section with what keeps it from sending */
 	struct zone_addresses addresses;
-	json_t *loss[DRILL_AREAS]; /* sections of the report */
+	struct abilities abilities;
+	enum zone_fitness fitness[ZONE_ROLES]; /* what it is not fit for is a fact, and no finding */
+	json_t *loss[DRILL_AREAS];             /* sections of the report */
 };
 
 /* A service at one address of a name. */
@@ -56,6 +60,7 @@ struct drill {
 	uint64_t listed_max; /* of those whom a finding affects */
 	json_t *report;      /* a section with the findings that concern no particular loss */
 
+	struct zone_facts hosts;      /* as from dns_check_find_hosts; no hosts if no server has a full name */
 	struct drill_server *servers; /* by name */
 	size_t n_servers;
 	struct drill_domain *domains;
@@ -108,6 +113,7 @@ unsigned drill_port_number(const struct drill_server *s, const char *service);
 #define DRILL_FIX_DNS         "check the resolver and the name servers"
 #define DRILL_FIX_DOWN        "restart or reconnect that server; remove it only if its data is lost"
 #define DRILL_FIX_ALONE       "add a second server"
+#define DRILL_FIX_REACHABLE   "add a second server that can be reached from the Internet"
 #define DRILL_FIX_CERTIFICATE "give that server a valid certificate for the name"
 
 json_t *drill_section_create(void);

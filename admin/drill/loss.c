@@ -6,7 +6,8 @@
 
 #include "lib/base/banned.h"
 
-#define FIX_NAME "give the name the address of each server, and open the same ports on all"
+#define FIX_NAME   "give the name the address of each server, and open the same ports on all"
+#define FIX_SENDER "use a relay, or add a second server that can send"
 
 static void add_name(json_t *section, const char *name)
 {
@@ -26,6 +27,16 @@ static bool port_survives(const struct drill *d, const struct drill_port *p, con
 			return p->is_open;
 	}
 	return false;
+}
+
+/* True if no server that would remain is fit for the role. */
+static bool is_last_with_role(const struct drill *d, const struct drill_server *lost, enum zone_role role)
+{
+	DRILL_EACH_SERVER(d, s) {
+		if (drill_survives(s, lost) && s->fitness[role] == ZONE_FIT)
+			return false;
+	}
+	return true;
 }
 
 /* The addresses among which a sender or a client chooses.  Many have no IPv6, so it cannot replace IPv4. */
@@ -86,8 +97,11 @@ static bool domain_survives(const struct drill *d, const struct drill_domain *do
 	return tally_survives(&t);
 }
 
-static json_t *report_no_mx(const struct drill_server *lost)
+static json_t *report_no_mx(const struct drill *d, const struct drill_server *lost)
 {
+	if (is_last_with_role(d, lost, ZONE_RECEIVER))
+		return drill_error(lost->loss[DRILL_RECEIVE], DRILL_FIX_REACHABLE,
+				   "other mail servers could reach no remaining server");
 	return drill_error(lost->loss[DRILL_RECEIVE], DRILL_FIX_MX, "no usable MX host would remain");
 }
 
@@ -95,9 +109,9 @@ static void judge_receiving(const struct drill *d, const struct drill_server *lo
 {
 	for (size_t i = 0; i < d->n_domains; i++)
 		if (d->domains[i].n_mx > 0 && !domain_survives(d, &d->domains[i], lost))
-			drill_affects(d, report_no_mx(lost), d->domains[i].name);
+			drill_affects(d, report_no_mx(d, lost), d->domains[i].name);
 	if (json_array_size(json_object_get(lost->loss[DRILL_RECEIVE], "names")) == 0)
-		report_no_mx(lost);
+		report_no_mx(d, lost);
 }
 
 /* Mail clients. ---------------------------------------------------------------------------------------------------- */
@@ -175,7 +189,10 @@ static void judge_clients(const struct drill *d, enum drill_area area, const str
 {
 	json_t *verdict = judge_name(d, drill_client_host(lost), area, lost);
 
-	if (*json_get_string(lost->facts, "client_host"))
+	if (!json_get_bool(verdict, "ok") && is_last_with_role(d, lost, ZONE_SERVER))
+		drill_error(lost->loss[area], DRILL_FIX_REACHABLE,
+			    "mail clients on the Internet could reach no remaining server");
+	else if (*json_get_string(lost->facts, "client_host"))
 		drill_section_merge(lost->loss[area], verdict);
 	else if (!json_get_bool(verdict, "ok"))
 		drill_error(lost->loss[area], "set client_host to one name for all servers",
@@ -189,17 +206,24 @@ static void judge_clients(const struct drill *d, enum drill_area area, const str
 
 /* The remaining servers. ------------------------------------------------------------------------------------------- */
 
-/* The server that accepts a message also sends it, so each must be able to. */
+/* The server that accepts a message also sends it, so each must be able to: by itself, or through another. */
 static void judge_sending(const struct drill *d, const struct drill_server *lost)
 {
-	bool takes_over = false;
+	bool takes_over = false, is_direct = false, may_send = false;
 
 	DRILL_EACH_SERVER(d, s) {
 		if (drill_survives(s, lost)) {
 			drill_section_merge(lost->loss[DRILL_SEND], s->sending);
 			takes_over |= json_get_bool(s->facts, "takeover");
+			is_direct |= json_get_bool(s->facts, "direct");
+			may_send |= s->fitness[ZONE_SENDER] != ZONE_UNFIT;
 		}
 	}
+	if (is_direct && !may_send)
+		drill_error(lost->loss[DRILL_SEND], FIX_SENDER, "no remaining server could send mail to the Internet");
+	else if (is_direct && is_last_with_role(d, lost, ZONE_SENDER))
+		drill_warning(lost->loss[DRILL_SEND], FIX_SENDER,
+			      "no remaining server is known to reach other mail servers");
 	if (!takes_over)
 		drill_warning(lost->loss[DRILL_SEND], "set takeover to a time",
 			      "its queued mail would wait until it is removed");

@@ -28,6 +28,7 @@ struct drill_lookups {
 	struct dns_source source;
 	json_t *failed; /* its keys are the names whose lookup has failed */
 	unsigned n_timeouts;
+	bool expects_host_entry; /* which fails validation in a signed zone */
 };
 
 /* A name that has failed is not asked again, so one broken zone does not make the resolver look silent. */
@@ -42,7 +43,7 @@ static void ask(void *lookups, struct view name, enum dns_type type, struct aren
 	if (d->is_dns_silent || json_object_get(l->failed, key) || command_is_interrupted(d->ctx))
 		return;
 	dns_await(l->dns, name, type, arena, out);
-	if (out->outcome != DNS_TEMPFAIL && out->outcome != DNS_BOGUS) {
+	if (out->outcome != DNS_TEMPFAIL && (out->outcome != DNS_BOGUS || l->expects_host_entry)) {
 		l->n_timeouts = 0;
 		return;
 	}
@@ -76,17 +77,61 @@ static void find_addresses(struct drill_lookups *l, const char *name, struct zon
 		drill_warning(l->drill->report, "publish its address", "%s has no address record", name);
 }
 
-static void add_client_name(struct drill_lookups *l, const struct drill_server *s, const char *name,
-			    struct zone_addresses *addresses)
+/* A host entry in this node's router hides the public addresses of the shared name. */
+static void find_shared_addresses(struct drill_lookups *l, const char *name, struct zone_addresses *out)
 {
-	find_addresses(l, name, addresses);
+	struct drill *d = l->drill;
+
+	l->expects_host_entry = true;
+	zone_addresses_find(&l->source, view_str(name), &d->arena, out);
+	l->expects_host_entry = false;
+	if (!zone_find_host_entry(&l->source, &d->hosts, out, &d->arena)) {
+		find_addresses(l, name, out);
+		return;
+	}
+	drill_warning(d->report, "repeat the drill on a server in another network",
+		      "the local router answers for %s; it is assumed to lead to each server that clients can reach",
+		      name);
+	*out = (struct zone_addresses){};
+	DRILL_EACH_SERVER(d, s) {
+		for (size_t i = 0; i < s->addresses.n && s->fitness[ZONE_SERVER] == ZONE_FIT; i++)
+			if (out->n < ZONE_ADDRESSES_MAX && !zone_addresses_have(out, s->addresses.at[i]))
+				out->at[out->n++] = s->addresses.at[i];
+	}
+}
+
+static void add_client_ports(struct drill *d, const struct drill_server *s, const char *name,
+			     const struct zone_addresses *addresses)
+{
 	for (size_t i = 0; i < sizeof(client_services) / sizeof(client_services[0]); i++) {
 		const struct client_service *c = &client_services[i];
 		const struct drill_port port = { name, c->name, .number = drill_port_number(s, c->name),
 						 .area = c->area };
 
 		if (port.number != 0)
-			add_ports(l->drill, port, addresses);
+			add_ports(d, port, addresses);
+	}
+}
+
+/* The name of a server that clients cannot reach needs no address. */
+static void look_up_servers(struct drill_lookups *l)
+{
+	struct drill *d = l->drill;
+	struct zone_addresses shared;
+
+	DRILL_EACH_SERVER(d, s) {
+		if (s->fitness[ZONE_SERVER] == ZONE_FIT)
+			find_addresses(l, s->name, &s->addresses);
+		else
+			zone_addresses_find(&l->source, view_str(s->name), &d->arena, &s->addresses);
+	}
+	DRILL_EACH_SERVER(d, s) {
+		if (strcmp(drill_client_host(s), s->name) != 0) {
+			find_shared_addresses(l, drill_client_host(s), &shared);
+			add_client_ports(d, s, drill_client_host(s), &shared);
+		}
+		if (s->fitness[ZONE_SERVER] == ZONE_FIT)
+			add_client_ports(d, s, s->name, &s->addresses);
 	}
 }
 
@@ -204,19 +249,17 @@ void drill_look_up_names(struct drill *d)
 {
 	struct drill_lookups l = { .drill = d, .source = { ask, &l }, .failed = json_object() };
 	struct dns_settings settings = d->ctx->host->dns;
-	struct zone_addresses shared;
 
 	settings.patience_ms = LOOKUP_TIMEOUT_MS;
 	settings.quiet = true;
 	settings.cancelled = d->ctx->host->draining;
 	l.dns = dns_create(&settings);
-	DRILL_EACH_SERVER(d, s) {
-		add_client_name(&l, s, drill_client_host(s), &shared);
-		add_client_name(&l, s, s->name, &s->addresses);
-	}
+	look_up_servers(&l);
 	look_up_domains(&l);
-	DRILL_EACH_SERVER(d, s)
-		check_sender(&l, s);
+	DRILL_EACH_SERVER(d, s) {
+		if (s->fitness[ZONE_SENDER] == ZONE_FIT)
+			check_sender(&l, s);
+	}
 	dns_destroy(&l.dns);
 	json_decref(l.failed);
 }

@@ -86,28 +86,75 @@ static bool has_passed(const json_t *check)
 	return json_is_object(check) && json_get_text(check, "error").len == 0;
 }
 
+/* A server that does not send mail says nothing about another's port 25 when it fails to reach it. */
+static bool is_witness(const struct drill_server *s, const struct drill_port *p, const json_t *check)
+{
+	return s != p->owner && s->checks &&
+	       (p->area != DRILL_RECEIVE || s->fitness[ZONE_SENDER] == ZONE_FIT || has_passed(check));
+}
+
+static bool is_fit_for(const struct drill_server *s, const struct drill_port *p)
+{
+	return s->fitness[p->area == DRILL_RECEIVE ? ZONE_RECEIVER : ZONE_SERVER] != ZONE_UNFIT;
+}
+
+/* Names both ends of a connection to port 25 that has failed.  If either is known to have worked, one is at fault. */
+static void report_both_ends(struct drill *d, const struct drill_port *p, struct drill_server *from)
+{
+	const bool is_fault = from->abilities.sends == ABILITY_YES || p->owner->abilities.accepts == ABILITY_YES;
+
+	from->is_excused = true;
+	(is_fault ? drill_error : drill_warning)(
+		d->report, "check both firewalls; a message to or from the Internet shows which end works",
+		"%s cannot reach port 25 of %s (%s); either end may block it", from->name, p->owner->name,
+		p->address_text);
+}
+
+static void report_untested(struct drill *d, const struct drill_port *p)
+{
+	drill_warning(d->report, "test the port from another network",
+		      "the other servers cannot reach port 25 of %s (%s); it is assumed that senders can", p->name,
+		      p->address_text);
+}
+
 /* Returns the check that decides port number `i`; NULL: no server has made one. */
 static const json_t *choose_check(struct drill *d, size_t i)
 {
 	const struct drill_port *p = &d->ports[i];
 	const json_t *own = p->owner ? json_array_get(p->owner->checks, i) : NULL, *best = NULL;
+	struct drill_server *witness = NULL;
+	bool has_other = false;
 
+	if (p->owner && !is_fit_for(p->owner, p))
+		own = NULL; /* it reaches itself from inside its firewall */
 	DRILL_EACH_SERVER(d, from) {
-		if (from != p->owner && from->checks && !has_passed(best))
+		has_other |= from != p->owner && from->checks;
+		if (is_witness(from, p, json_array_get(from->checks, i)) && !has_passed(best)) {
 			best = json_array_get(from->checks, i);
+			witness = from;
+		}
 	}
-	if (!best || has_passed(best) || !has_passed(own) || p->area != DRILL_RECEIVE ||
-	    json_get_bool(p->owner->facts, "direct"))
+	if (has_other && !best && has_passed(own) && p->owner->abilities.accepts != ABILITY_YES)
+		report_untested(d, p);
+	if (!best || has_passed(best) || !has_passed(own) || p->area != DRILL_RECEIVE)
 		return best ? best : own;
 	/* Sites often use a relay because their provider blocks outbound port 25. */
-	drill_warning(d->report, "test the port from another network",
-		      "the other servers cannot reach port 25 of %s (%s); it is assumed that senders can", p->name,
-		      p->address_text);
+	if (!json_get_bool(p->owner->facts, "direct"))
+		report_untested(d, p);
+	else if (d->n_servers == 2 && !zone_address_is_private(p->address))
+		report_both_ends(d, p, witness);
+	else
+		return best;
 	return own;
 }
 
 static void report_port(struct drill *d, const struct drill_port *p, const json_t *check)
 {
+	if (!p->is_open && p->owner && !is_fit_for(p->owner, p)) {
+		drill_warning(d->report, "remove that record", "%s leads to %s (%s), which cannot be reached there",
+			      p->name, p->owner->name, p->address_text);
+		return;
+	}
 	if (!p->is_open)
 		drill_affects_port(d,
 				   drill_warning(d->report, FIX_PORT, "%s does not answer at %s (%s)", p->name,
@@ -131,7 +178,9 @@ static void check_outbound_port(const struct drill *d, const struct drill_server
 	bool has_target = false, has_reached = false;
 
 	for (size_t i = 0; i < d->n_ports; i++) {
-		if (d->ports[i].area != DRILL_RECEIVE || d->ports[i].owner == s)
+		const struct drill_port *p = &d->ports[i];
+
+		if (p->area != DRILL_RECEIVE || p->owner == s || (p->owner && !is_fit_for(p->owner, p)))
 			continue;
 		has_reached |= has_passed(json_array_get(s->checks, i));
 		DRILL_EACH_SERVER(d, from)
@@ -165,7 +214,8 @@ void drill_check_ports(struct drill *d)
 			report_port(d, p, check);
 	}
 	DRILL_EACH_SERVER(d, s) {
-		if (s->checks && json_get_bool(s->facts, "direct"))
+		if (s->checks && json_get_bool(s->facts, "direct") && s->fitness[ZONE_SENDER] == ZONE_FIT &&
+		    !s->is_excused)
 			check_outbound_port(d, s);
 	}
 }

@@ -101,8 +101,8 @@ class TwoServers(PublicSite):
 
     def test_outbound_port_25_is_blocked(self):
         self.block(f"meta skuid {SOUTH_USER} tcp dport 25")
-        result = drill(self.north, "north send", "south receive")  # two servers cannot tell whose firewall it is
-        self.assertIn(f"{SOUTH} cannot connect to port 25 of any other MX host", result["north send"])
+        result = drill(self.north)  # two servers cannot tell whose firewall it is
+        self.assertIn(f"{SOUTH} cannot reach port 25 of {NORTH} (192.0.2.1); either end may block it", result.notes)
 
     def test_only_administrators_may_run_it(self):
         browser = Browser(self.north)
