@@ -187,7 +187,7 @@ void health_check_queue(struct health *h)
 	if (c.stalled.messages && answer_awaits_server(view_str(c.stalled.answer)))
 		health_fix(
 			h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
-			"start or reconnect that server; if it is gone for good, run %s cluster remove NAME, or send through a relay with `route add`",
+			"start or reconnect that server; if it is gone for good, run %s cluster remove NAME or add a relay, and then `queue retry --deferred`",
 			called());
 	else if (c.stalled.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),

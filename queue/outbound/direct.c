@@ -376,6 +376,15 @@ static bool has_public_address(const struct mx_hosts *t)
 	return false;
 }
 
+/* True if the hosts were tried in vain through a server whose port 25 may be blocked.  Neither a failure over IPv6 nor a
+ * connection without a greeting suggests that. */
+static bool may_be_blocked(const struct direct *d, const struct mx_hosts *t, const struct through_server *server)
+{
+	const bool has_connected = d->is_reached || d->peer_source.len > 0;
+
+	return !server->is_proven && !has_connected && first_address(t, 4).len > 0;
+}
+
 /* Tries the servers that this node prefers to itself.  Returns true if it is to connect by itself nevertheless. */
 static bool try_preferred(struct direct *d, const struct mx_hosts *t)
 {
@@ -384,7 +393,7 @@ static bool try_preferred(struct direct *d, const struct mx_hosts *t)
 
 	for (const struct through_server *s = e->servers; s < e->servers + e->n; s++) {
 		try_through(d, t, s);
-		if (!d->is_waiting && (d->is_reached || s->is_proven))
+		if (!d->is_waiting && !may_be_blocked(d, t, s))
 			return false;
 		has_call_failed |= d->is_waiting;
 	}
@@ -451,7 +460,7 @@ void direct_send(struct route_try *w, const struct connection_env *calls)
 	counted.peer_source = &d.peer_source;
 	f = find_hosts(&d, &target, &why);
 	/* Without its uplink a node has no DNS either, but the mail waits for the link. */
-	if (f == FAIL_NONE ? has_public_address(&target) : f != FAIL_REFUSED && egress_needs_peer(w->env->node.host))
+	if (f == FAIL_NONE ? has_public_address(&target) : f != FAIL_REFUSED && egress_is_unable(w->env->node.host))
 		egress_find_preferred(w, &d.preferred);
 	if (d.preferred.n == 0 && d.preferred.absence)
 		f = fail_with(&why, FAIL_LATER, "%s", d.preferred.absence);

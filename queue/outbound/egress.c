@@ -11,6 +11,7 @@
 /* All ours. */
 #define SETTLED_MS 60000 /* an older link always has changes under way; liveness.h covers a longer catch-up */
 #define READY_MS   5000  /* for which an attempt waits for a new link's changes */
+#define RETURNED_MS 180000 /* for which a new link resumes the mail that has waited for it */
 #define LOOK_MS    100
 
 enum link_state { LINK_DOWN, LINK_CATCHING_UP, LINK_READY };
@@ -38,6 +39,11 @@ static enum link_state link_state_of(const struct peer_status *p)
 static enum ability sends_of(struct node_host *host, const struct node_id *id)
 {
 	return ability_table_get(host->abilities, id).sends;
+}
+
+bool egress_is_unable(struct node_host *host)
+{
+	return sends_of(host, identity_id(host->identity)) == ABILITY_NO;
 }
 
 /* Iterates over the other servers that may send; *at starts at 0. */
@@ -191,27 +197,28 @@ void egress_find_fallback(const struct route_try *w, struct view address, struct
 
 /* For the scanner. ------------------------------------------------------------------------------------------------- */
 
-bool egress_needs_peer(struct node_host *host)
-{
-	struct directory_node node;
-	struct directory *d;
-	bool has_sender = false;
-
-	if (sends_of(host, identity_id(host->identity)) != ABILITY_NO)
-		return false;
-	d = host->directory(host);
-	for (size_t at = 0; !has_sender && next_sender(host, d, &at, &node);)
-		has_sender = sends_of(host, &node.id) == ABILITY_YES;
-	directory_unref(&d);
-	return has_sender;
-}
-
 bool egress_is_cut_off(struct node_host *host, const struct peer_status *peers, unsigned n)
 {
-	for (const struct peer_status *p = peers; p < peers + n; p++)
-		if (p->connected && sends_of(host, &p->id) == ABILITY_YES)
-			return false;
-	return egress_needs_peer(host);
+	bool has_sender = false, is_connected = false;
+	struct directory_node node;
+	struct directory *d;
+
+	if (!egress_is_unable(host))
+		return false;
+	d = host->directory(host);
+	for (size_t at = 0; next_sender(host, d, &at, &node);) {
+		has_sender = true;
+		for (const struct peer_status *p = peers; p < peers + n; p++)
+			is_connected |= p->connected && node_id_equal(&p->id, &node.id);
+	}
+	directory_unref(&d);
+	return has_sender && !is_connected;
+}
+
+/* Only a new link counts: a replaced server may have a namesake that is always linked, and cannot send. */
+static bool is_back(const struct peer_status *p)
+{
+	return link_state_of(p) == LINK_READY && p->connected_ms < RETURNED_MS;
 }
 
 bool egress_has_returned(struct view answer, const struct peer_status *peers, unsigned n)
@@ -220,7 +227,7 @@ bool egress_has_returned(struct view answer, const struct peer_status *peers, un
 		const struct view name = view_cut(&names, ' ');
 
 		for (const struct peer_status *p = peers; p < peers + n; p++)
-			if (link_state_of(p) == LINK_READY && view_equal(name, view_str(p->name)))
+			if (is_back(p) && view_equal(name, view_str(p->name)))
 				return true;
 	}
 	return false;

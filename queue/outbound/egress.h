@@ -25,11 +25,11 @@ void egress_find_preferred(const struct route_try *w, struct egress *out);
 /* Finds the servers to try after this node has failed to reach `address`. */
 void egress_find_fallback(const struct route_try *w, struct view address, struct egress *out);
 
-/* True if this node is known not to send, and another server is known to.  Does not block. */
-bool egress_needs_peer(struct node_host *host);
-/* True if that is so, and no such server is connected.  Does not block. */
+/* True if this node is known not to send.  Does not block. */
+bool egress_is_unable(struct node_host *host);
+/* True if that is so, and other servers may send, but none of them is connected.  Does not block. */
 bool egress_is_cut_off(struct node_host *host, const struct peer_status *peers, unsigned n);
-/* True if `answer` awaits the link to a server that is ready now. */
+/* True if `answer` awaits the link to a server that has just come back, and is ready. */
 bool egress_has_returned(struct view answer, const struct peer_status *peers, unsigned n);
 
 #endif
