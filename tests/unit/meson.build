@@ -161,6 +161,7 @@ unit_tests = {
   'objstore/objstore_swept': ['repack_help.c'],
   'objstore/run_clock': [],
   'objstore/stock_git': [],
+  'queue/egress': [],
   'queue/known': [],
   'queue/lineup': [],
   'queue/notice_header': [],

@@ -210,6 +210,22 @@ static void an_owner_that_is_silent_for_long_loses_it(void **state)
 	assert_int_equal(queue_turn(&e, &s), TURN_OTHERS);
 }
 
+static void a_node_that_cannot_send_leaves_a_silent_owner_its_mail(void **state)
+{
+	struct queue_recipient to[] = { { .state = QUEUE_PENDING }, { .state = QUEUE_PENDING, .route = ROUTE_LOCAL } };
+	struct queue_entry e = { .created = NOW, .owner = OTHER, .to = to, .n = 1 };
+	struct queue_cluster_view s = healthy();
+
+	(void)state;
+	s.is_cut_off = true;
+	s.owner_silent_s = DAY;
+	assert_int_equal(queue_turn(&e, &s), TURN_OTHERS);
+	e.n = 2;
+	assert_int_equal(queue_turn(&e, &s), TURN_DELIVER);
+	e.owner = VIEW_NONE; /* a laptop's */
+	assert_int_equal(queue_turn(&e, &s), TURN_TAKE);
+}
+
 /* The node was removed, or the cluster was restored from a backup: `takeover` is for nodes that may return. */
 static void mail_of_a_node_that_has_left_is_nobodys(void **state)
 {
@@ -329,6 +345,7 @@ int main(void)
 		cmocka_unit_test(a_takeover_outlasts_a_stalled_link_with_another_sender),
 		cmocka_unit_test(the_first_node_takes_what_nobody_has),
 		cmocka_unit_test(an_owner_that_is_silent_for_long_loses_it),
+		cmocka_unit_test(a_node_that_cannot_send_leaves_a_silent_owner_its_mail),
 		cmocka_unit_test(mail_of_a_node_that_has_left_is_nobodys),
 		cmocka_unit_test(colleagues_do_not_wait_for_a_node_that_is_gone),
 		cmocka_unit_test(a_laptop_that_reaches_no_sender_does_what_it_can),
