@@ -27,8 +27,9 @@ void large_come_home(struct sim *sim);
 /* Aborts if a member cannot take another lane or invite a node. */
 void large_check_lanes(struct sim *sim);
 
-/* Simulates outbound mail while nodes and links fail (sending.c).  *sent: the number of messages sent. */
-void sending_live(struct sim *sim, uint64_t *sent);
+/* Simulates outbound mail while nodes and links fail (sending.c).  `office`: the node that sends only through
+ * others, or SIM_NODES_MAX.  *sent: the number of messages sent. */
+void sending_live(struct sim *sim, unsigned office, uint64_t *sent);
 
 /* Gives the address of the only user to one successor after another, and checks R1 to R4 (reuse.c). */
 void reuse_live(struct sim *sim);

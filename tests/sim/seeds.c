@@ -282,7 +282,7 @@ static void run_sending(uint64_t seed, bool verbose, uint64_t *counts, uint64_t 
 		(void)sim_invite_for(sim, 0, 1); /* a laptop */
 	while (sim->inviting)
 		sim_run(sim, 20);
-	sending_live(sim, sent);
+	sending_live(sim, seed % 5 > 2 ? (unsigned)(seed % 5) - 3 : SIM_NODES_MAX, sent);
 	add_counts(sim, counts);
 	sim_destroy(&sim);
 }

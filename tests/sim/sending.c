@@ -6,7 +6,10 @@
  *  (O1) An accepted message is eventually sent, unless it was cancelled.
  *  (O2) It is sent once.  A duplicate is allowed only if the server's reply was lost, or after takeover by a node
  *       that could not hear from the first.  Without takeover the latter affects only laptops' mail, which is unowned.
- *  (O3) At the end all nodes report for each message whether it was sent. */
+ *  (O3) At the end all nodes report for each message whether it was sent.
+ *
+ * An *office* node reaches the remote server only while it is synchronized with another server
+ * (queue/outbound/egress.h).  A link that ends after its final dot loses the reply. */
 #include <stdio.h>
 
 #include "histories.h"
@@ -67,6 +70,7 @@ struct post {
 		int64_t heard[SIM_NODES_MAX];
 	} senders[SIM_NODES_MAX];
 	int64_t takeover_s;
+	unsigned office; /* SIM_NODES_MAX: none */
 };
 
 /* Changes. --------------------------------------------------------------------------------------------------------- */
@@ -197,6 +201,25 @@ static void begin_attempt(struct post *p, unsigned node, const struct record *r)
 	p->attempts = a;
 }
 
+enum link_need { ANY_LINK, SYNCHRONIZED_LINK };
+
+/* True if the node is the office, and has no such link with a server. */
+static bool is_cut_off(const struct post *p, unsigned node, enum link_need need)
+{
+	const struct ownership_view *v = p->senders[node].view;
+
+	if (node != p->office)
+		return false;
+	for (unsigned i = 0; i < v->n_peers; i++) {
+		const struct peer_status *peer = &v->peers[i];
+		const bool is_server = !p->sim->nodes[i < node ? i : i + 1].grants;
+
+		if (is_server && peer->connected && (need == ANY_LINK || (peer->compared && peer->incoming_users == 0)))
+			return false;
+	}
+	return true;
+}
+
 /* True if `node` knows by now what node `of` did at time `at`. */
 static bool has_heard(const struct post *p, unsigned node, unsigned of, int64_t at)
 {
@@ -272,7 +295,7 @@ static bool go_on(struct post *p, struct attempt *a)
 
 	switch (a->stage) {
 	case WRITES:
-		if (may && sim_below(p->sim, 8) > 0) {
+		if (may && !is_cut_off(p, a->node, SYNCHRONIZED_LINK) && sim_below(p->sim, 8) > 0) {
 			note_dot(p, a);
 		} else if (may) {
 			a->result = QUEUE_DEFERRED;
@@ -284,6 +307,8 @@ static bool go_on(struct post *p, struct attempt *a)
 			send_dot(p, a);
 		return !a->noted.answered || a->noted.class == FAIL_NONE;
 	case DOT_IS_OUT:
+		if (is_cut_off(p, a->node, ANY_LINK))
+			a->result = QUEUE_IN_DOUBT;
 		if (may)
 			note_result(p, a);
 		return true;
@@ -424,6 +449,7 @@ static void look_around(struct post *p, unsigned node)
 		}
 		s->view->n_peers++;
 	}
+	s->view->sight.is_cut_off = is_cut_off(p, node, ANY_LINK);
 	ownership_update(s->view, p->sim->nodes[node].directory, now_s(p, node) * 1000,
 			 (p->sim->now - s->since) / 1000 * 1000);
 }
@@ -541,9 +567,9 @@ static void trouble(struct sim *sim)
 	sim_crash_dead(sim);
 }
 
-void sending_live(struct sim *sim, uint64_t *sent)
+void sending_live(struct sim *sim, unsigned office, uint64_t *sent)
 {
-	struct post p = { .sim = sim, .takeover_s = sim_below(sim, 3) ? QUEUE_TAKEOVER_S : QUEUE_NEVER };
+	struct post p = { .sim = sim, .office = office, .takeover_s = sim_below(sim, 3) ? QUEUE_TAKEOVER_S : QUEUE_NEVER };
 	int64_t end;
 
 	for (unsigned i = 0; i < STEPS; i++) {
