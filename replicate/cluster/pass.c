@@ -293,12 +293,23 @@ static void close_idle_before(struct pass_member *m, int64_t before_ms)
 
 /* From the links. -------------------------------------------------------------------------------------------------- */
 
+/* A peer that links anew may have another address, and its old connections are then dead without notice.  Those that
+ * cost nothing to replace are ended: idle ones, and relayed ones, which their laptops dial again. */
+static void end_replaceable(struct pass_member *m)
+{
+	close_idle_before(m, INT64_MAX);
+	for (struct pass_conn *c = m->conns; c; c = c->next)
+		if (c->use == PASS_RELAYING)
+			pass_cut(c);
+}
+
 void pass_note_link_up(struct pass *p, const struct node_id *peer, const struct host_port *dialled)
 {
 	struct pass_member *m;
 
 	pthread_mutex_lock(&p->lock);
 	m = pass_member(p, peer);
+	end_replaceable(m);
 	m->is_linked = true;
 	m->link_address = dialled ? *dialled : (struct host_port){ 0 };
 	m->silent_until_ms = 0;

@@ -148,6 +148,7 @@ static void relay_calls(struct pass *p, struct pass_conn *laptop, struct pass_co
 {
 	struct relay *r = mem_zalloc(sizeof(*r));
 
+	pass_conn_use(holder, PASS_RELAYING);
 	tls_peer_abandon(laptop->tls);
 	tls_peer_abandon(holder->tls);
 	r->cancel_fd = p->cancel_fd;

@@ -40,7 +40,7 @@ struct pass_conn {
 	char source[HOST_PORT_MAX + 1]; /* … and the IP address alone */
 	atomic_bool is_broken;
 	/* Under pass->lock: */
-	enum pass_use { PASS_BETWEEN_CALLS, PASS_IN_CALL, PASS_AS_STREAM } use;
+	enum pass_use { PASS_BETWEEN_CALLS, PASS_IN_CALL, PASS_AS_STREAM, PASS_RELAYING } use;
 	int64_t since_ms; /* in that use, or in the pool */
 	/* Of its user: */
 	int timeout_ms;

@@ -15,7 +15,7 @@ from support.dav import Dav, event
 from support.imap_lines import Lines
 from support.jmap_client import USING, Client
 from support.nat_site import BOB as OUTSIDER
-from support.nat_site import CLOUD, NatSite
+from support.nat_site import CLOUD, OTHER_ROUTER, NatSite
 from support.placement import copy_names, holder_names
 from support.plaintext import find_markers, marked_message, marker, node_files
 from support.relay import Relay
@@ -345,23 +345,33 @@ class Laptops(Site):
 
 
 class BehindNat(unittest.TestCase):
-    def test_mail_a_client_and_a_laptop_reach_an_office_behind_a_router(self):
-        site = self.enterContext(NatSite(drops=False))
+    def setUp(self):
+        self.site = site = self.enterContext(NatSite(drops=False))
         site.await_abilities(site.office, accepts="no", serves="no", sends="no")
         site.office.cli("cluster", "drain", "cloud", "--no-spool")
         site.send_from_outside(marker("inbound", "subject"))
-        with imaplib.IMAP4_SSL(CLOUD, timeout=CLIENT_S) as client:
-            client.login(ADA, PASSWORDS[ADA])
-            self.assertEqual(client.select("INBOX"), ("OK", [b"1"]))
-
-        laptop = Sender("laptop", **site.node)  # on the Internet
+        self.laptop = laptop = Sender("laptop", **site.node)  # on the Internet
         laptop.peers = None
         self.addCleanup(laptop.__exit__, None, None, None)
         laptop.init()
         laptop.start()
-        laptop.cli("cluster", "join", site.cluster.invite(site.cloud, "--user", ADA))
+        laptop.cli("setup", "--join", site.cluster.invite(site.cloud, "--user", ADA))
         until("the laptop has the mail", lambda: laptop.is_linked(site.office) and subjects(laptop))
-        laptop.send(marked_message("outbound", OUTSIDER, ADA), to=[OUTSIDER])
+
+    def test_mail_a_client_and_a_laptop_reach_an_office_behind_a_router(self):
+        site = self.site
+        with imaplib.IMAP4_SSL(CLOUD, timeout=CLIENT_S) as client:
+            client.login(ADA, PASSWORDS[ADA])
+            self.assertEqual(client.select("INBOX"), ("OK", [b"1"]))
+        self.laptop.send(marked_message("outbound", OUTSIDER, ADA), to=[OUTSIDER])
         self.assertIn(marker("outbound", "body").encode(), site.mx.wait(1)[0][2])
         self.assertEqual(site.mx.origins, [(CLOUD, "cloud.example.org")])
         self.assertEqual(find_markers(node_files(site.cloud), ["inbound", "outbound"]), {})
+
+    def test_mail_and_the_laptop_follow_the_office_to_another_address(self):
+        site = self.site
+        site.change_address()
+        site.office.cli("cluster", "address", "cloud", f"{CLOUD}:{site.cloud.peers_port}")  # redials without a timeout
+        until("the office has a new link", lambda: site.cloud.links()["office"]["address"].startswith(OTHER_ROUTER))
+        site.send_from_outside("after")
+        until("the laptop has it, before its old link would time out", lambda: "after" in subjects(self.laptop), seconds=30)
