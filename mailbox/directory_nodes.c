@@ -507,6 +507,27 @@ enum fail directory_node_thin(struct directory_apply *a, struct failure *why)
 	return FAIL_NONE;
 }
 
+/* Sets op->lines.  The value of `lan-address` is an `address` too; the other addresses stay as they are. */
+static enum fail set_reach_lines(struct directory_apply *a, const struct directory_node *n, struct failure *why)
+{
+	const struct view name = arena_copy(&a->arena, n->record->name);
+	const struct view was = arena_copy(&a->arena, record_value(n->record, "lan-address"));
+	enum fail f = directory_set_lines(a, name, why);
+	struct record *r;
+	struct view is;
+
+	if (f != FAIL_NONE)
+		return f;
+	r = record_ref(directory_find(a->next, DIRECTORY_NODES, name));
+	is = arena_copy(&a->arena, record_value(r, "lan-address"));
+	if (was.len > 0 && !view_equal(was, is))
+		drop_line(&r, "address", was);
+	if (is.len > 0 && !record_has(r, "address", is))
+		set_line(a, &r, "address", is);
+	directory_put(a->next, DIRECTORY_NODES, r);
+	return FAIL_NONE;
+}
+
 enum fail directory_node_address(struct directory_apply *a, struct failure *why)
 {
 	struct directory_node n;
@@ -520,7 +541,11 @@ enum fail directory_node_address(struct directory_apply *a, struct failure *why)
 	if (f != FAIL_NONE)
 		return f;
 	say(a, "address", &n.id, n.name);
+	if (a->op->n_lines > 0)
+		return set_reach_lines(a, &n, why);
 	r = record_ref((struct record *)n.record);
+	if (record_value(n.record, "lan-address").len > 0)
+		drop_line(&r, "lan-address", record_value(n.record, "lan-address"));
 	if (a->op->name.len > 0)
 		set_line(a, &r, "name", a->op->name);
 	for (unsigned i = 0; i < n.n_addresses; i++)

@@ -287,18 +287,13 @@ static enum fail read_chain(const struct directory *d, const struct node_key *me
 	return fail_with(why, FAIL_REFUSED, "no current member has vouched for the node");
 }
 
-enum fail voucher_check_chain(const struct directory *d, const struct node_key *me, const struct node_key *key,
+/* Refuses a key that has a record, like any chain that does not lead to a full member (V1, V2). */
+static enum fail verify_chain(const struct directory *d, const struct node_key *me, const struct node_key *key,
 			      struct view chain, struct vouched_node *out, struct failure *why)
 {
 	struct voucher vouchers[VOUCHER_CHAIN_MAX] = { 0 };
 	unsigned n = 0;
 
-	if (directory_has_member(d, key))
-		return fail_with(why, FAIL_EXISTS, "the node is already a member");
-	if (directory_has_record(d, key)) /* (V1) */
-		return fail_with(why, FAIL_REFUSED, "the node has left or was removed");
-	if (!is_full_member(d, me, me))
-		return fail_with(why, FAIL_REFUSED, "only a member that holds all users can readmit a node");
 	if (read_chain(d, me, key, chain, vouchers, &n, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	for (unsigned i = n; i-- > 0;) /* from the trusted end, so that a forged chain fails at once */
@@ -306,4 +301,28 @@ enum fail voucher_check_chain(const struct directory *d, const struct node_key *
 			return fail_invalid(why);
 	*out = (struct vouched_node){ vouchers[0], keys_equal(&vouchers[n - 1].signer, me) };
 	return FAIL_NONE;
+}
+
+enum fail voucher_check_chain(const struct directory *d, const struct node_key *me, const struct node_key *key,
+			      struct view chain, struct vouched_node *out, struct failure *why)
+{
+	if (directory_has_member(d, key))
+		return fail_with(why, FAIL_EXISTS, "the node is already a member");
+	if (directory_has_record(d, key)) /* (V1) */
+		return fail_with(why, FAIL_REFUSED, "the node has left or was removed");
+	if (!is_full_member(d, me, me))
+		return fail_with(why, FAIL_REFUSED, "only a member that holds all users can readmit a node");
+	return verify_chain(d, me, key, chain, out, why);
+}
+
+enum fail voucher_check_server(const struct directory *d, const struct node_key *me, const struct node_key *key,
+			       struct view chain, struct failure *why)
+{
+	struct vouched_node node = { 0 };
+
+	if (is_full_member(d, me, key))
+		return FAIL_NONE;
+	if (verify_chain(d, me, key, chain, &node, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	return node.voucher.is_limited ? fail_invalid(why) : FAIL_NONE;
 }

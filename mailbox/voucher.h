@@ -1,5 +1,6 @@
 /* mailbox/voucher.h - a full member's signed statement that a node belongs to the cluster.  With it, the node returns
- * to a server that has no record of it (docs/internals/replication.md, "Forgotten members").
+ * to a server that has no record of it (docs/internals/replication.md, "Forgotten members"), and a new server proves
+ * itself to a node that was away ("Finding the site").
  *
  * A voucher is the value of the line `voucher` in the node's record (docs/internals/format.md, "refs/cluster"):
  *
@@ -58,6 +59,10 @@ struct vouched_node {
  * FAIL_REFUSED: `why` is for the presenting node. */
 enum fail voucher_check_chain(const struct directory *d, const struct node_key *me, const struct node_key *key,
 			      struct view chain, struct vouched_node *out, struct failure *why);
+/* Checks that the owner of `key` is a full member, by its record or else by its chain, so that the node `me` may take
+ * its directory.  `me` may be limited.  FAIL_REFUSED: it is not. */
+enum fail voucher_check_server(const struct directory *d, const struct node_key *me, const struct node_key *key,
+			       struct view chain, struct failure *why);
 
 struct voucher_grants {
 	struct view users[NODE_GRANTS_MAX]; /* keys, borrowed from the directory */

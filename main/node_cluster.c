@@ -152,6 +152,14 @@ static struct behind changes(void *ctx)
 	return (struct behind){ atomic_load(&n->changes), atomic_load(&n->change_octets) };
 }
 
+static void client_host(void *ctx, char out[SMTP_DOMAIN_MAX + 1])
+{
+	struct conf *conf = node_conf(ctx);
+
+	(void)snprintf(out, SMTP_DOMAIN_MAX + 1, "%s", conf->client_host ? conf->client_host : "");
+	conf_unref(&conf);
+}
+
 enum fail node_check_hold(struct node *n, const struct conf *conf, struct failure *why)
 {
 	struct directory *d = node_directory(n);
@@ -203,7 +211,8 @@ void node_start_links(struct node *n, const struct conf *conf, bool copy)
 				   .change = change,
 				   .newcomer = newcomer,
 				   .behind = behind,
-				   .changes = changes };
+				   .changes = changes,
+				   .client_host = client_host };
 
 	for (unsigned i = 0; i < n->n_listeners; i++)
 		if (n->listeners[i].kind == LISTEN_PEERS)

@@ -4,6 +4,7 @@
 #include "lib/base/progname.h"
 #include "lib/base/log.h"
 #include "replicate/cluster/datafile.h"
+#include "replicate/cluster/reach.h"
 #include "mailbox/directory.h"
 
 #include "lib/base/banned.h"
@@ -115,12 +116,13 @@ enum fail addresses_set(const char *data, const struct node_id *id, const struct
 static void put_members(struct buf *text, const struct directory *d, const struct node_id *me)
 {
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct host_port at[NODE_ADDRESSES_MAX];
 		struct directory_node n;
 
 		if (!directory_node_at(d, i, &n) || n.left || node_id_equal(&n.id, me))
 			continue;
-		for (unsigned k = 0; k < n.n_addresses; k++)
-			buf_printf(text, "%s %.*s\n", node_hex(&n.id).s, VIEW_FMT(n.addresses[k]));
+		for (unsigned k = 0, count = reach_member(&n, at); k < count; k++)
+			buf_printf(text, "%s %s\n", node_hex(&n.id).s, at[k].text);
 	}
 }
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include "lib/base/units.h"
+#include "replicate/cluster/tls_peer.h"
 
 #include "lib/base/banned.h"
 
@@ -18,15 +19,28 @@ void joining_begin(struct joining_wire *w, int64_t patience_ms)
 static enum fail wait_for(struct joining_wire *w, enum tls_result wanted, struct failure *why)
 {
 	int64_t left = w->until - w->clock->steady_ms(w->clock);
-	struct pollfd p = { .fd = w->fd, .events = wanted == TLS_WANT_WRITE ? POLLOUT : POLLIN };
+	struct pollfd p[] = { { .fd = w->fd, .events = wanted == TLS_WANT_WRITE ? POLLOUT : POLLIN },
+			      { .fd = w->cancel_fd ? *w->cancel_fd : -1, .events = POLLIN } };
 	int n;
 
 	if (left > w->silence_ms)
 		left = w->silence_ms;
-	n = left > 0 ? poll(&p, 1, (int)left) : 0;
-	if (n > 0 || (n < 0 && errno == EINTR))
+	n = left > 0 ? poll(p, 2, (int)left) : 0;
+	if ((n > 0 && !p[1].revents) || (n < 0 && errno == EINTR))
 		return FAIL_NONE;
 	return fail_with(why, FAIL_LATER, "the peer does not respond");
+}
+
+enum fail joining_shake(struct joining_wire *w, struct failure *why)
+{
+	enum tls_result r;
+
+	while ((r = tls_peer_shake(w->tls, why)) == TLS_WANT_READ || r == TLS_WANT_WRITE)
+		if (wait_for(w, r, why) != FAIL_NONE)
+			return FAIL_LATER;
+	if (r == TLS_CLOSED)
+		return fail_with(why, FAIL_LATER, "the peer closed the connection");
+	return r == TLS_MOVED ? FAIL_NONE : FAIL_LATER;
 }
 
 /* Until `in` has `len` octets. */

@@ -1,4 +1,5 @@
-/* cluster/joining_wire.h - the frames of joining, sent and received in bounded time.  For joining and returning alone. */
+/* cluster/joining_wire.h - the frames of joining, sent and received in bounded time.  For joining, returning
+ * and finding alone. */
 #ifndef CLUSTER_JOINING_WIRE_H
 #define CLUSTER_JOINING_WIRE_H
 
@@ -16,11 +17,14 @@ struct joining_wire {
 	struct clock *clock;
 	int64_t until;      /* steady ms: the end of all patience … */
 	int64_t silence_ms; /* … and how long nothing may move */
+	const int *cancel_fd; /* waiting fails once it is readable; may be NULL */
 };
 
 /* From now on all is to be done within `patience_ms`. */
 void joining_begin(struct joining_wire *w, int64_t patience_ms);
 
+/* Completes the handshake, which the calls below otherwise do.  FAIL_LATER: it has failed, or took too long. */
+FAIL_CHECK enum fail joining_shake(struct joining_wire *w, struct failure *why);
 /* One frame.  FAIL_LATER: it broke off, or took too long.  FAIL_REFUSED: the frame is longer than `content` may be, or
  * than JOINING_FRAME_MAX. */
 FAIL_CHECK enum fail joining_receive(struct joining_wire *w, uint8_t *type, struct buf *content, struct failure *why);

@@ -178,15 +178,20 @@ static void adopted(struct job *j)
 	mem_free(a);
 }
 
-static void directory(struct peers_host *h, struct fetched *f)
+void links_merge_directory(struct links *ls, struct fetched *theirs)
 {
 	struct adopting *a = mem_zalloc(sizeof(*a));
 
-	a->links = links_of(h);
+	a->links = ls;
 	a->links->jobs++;
-	a->fetched = f;
+	a->fetched = theirs;
 	a->job = (struct job){ .work = work_adopt, .done = adopted, .home = a->links->node.q };
 	jobs_submit(a->links->node.jobs, &a->job);
+}
+
+static void directory(struct peers_host *h, struct fetched *f)
+{
+	links_merge_directory(links_of(h), f);
 }
 
 /* From other threads. ------------------------------------------------------------------------------------------------ */
@@ -596,6 +601,7 @@ static void ask_hush(struct question *q)
 	q->links->membership.parted = true;
 	links_unlisten(q->links);
 	links_close_all(q->links);
+	links_end_finding(q->links);
 }
 
 void links_hush(struct links *ls)
@@ -751,6 +757,7 @@ static void begin_stop(struct task *t)
 	struct links *ls = (struct links *)((uint8_t *)t - offsetof(struct links, stop));
 
 	ls->stopping = true;
+	links_end_finding(ls);
 }
 
 void links_stop(struct links *ls)

@@ -70,6 +70,8 @@ struct links_node {
 	void (*behind)(void *ctx, struct peer_accounts out[PEERS_MAX]);
 	/* Returns the changes made on this node since its start. */
 	struct behind (*changes)(void *ctx);
+	/* Copies the setting client_host; "" if there is none. */
+	void (*client_host)(void *ctx, char out[SMTP_DOMAIN_MAX + 1]);
 };
 
 struct links *links_start(const struct links_node *node);

@@ -51,13 +51,14 @@ void links_end_conn(struct link_conn *c, const char *why)
 	bool known = c->link || c->dialled, refuses = c->stream.tls && tls_peer_is_unknown(c->stream.tls);
 	bool is_forgotten = c->stream.tls && tls_peer_is_forgotten(c->stream.tls);
 	bool is_incompatible = c->link && link_peer_release(c->link) != PEER_IS_COMPATIBLE; /* logged only once */
+	bool is_search = c->stream.tls && tls_peer_is_for(c->stream.tls, TLS_FINDING); /* also reaches its own node */
 	char words[PEER_TEXT_MAX]; /* the link's own words go with it */
 	struct log_line line;
 
 	(void)snprintf(words, sizeof(words), "%s", is_incompatible ? link_why(c->link) : why);
 	if (is_incompatible)
 		links_note_incompatible(ls, c->link);
-	log_begin(&line, (c->link || !c->dialled) && !is_incompatible ? LOG_INFO : LOG_DEBUG,
+	log_begin(&line, (c->link || !c->dialled) && !is_incompatible && !is_search ? LOG_INFO : LOG_DEBUG,
 		  known ? "link-ended" : "stranger-left");
 	if (known)
 		peers_log_node(&line, &ls->host, &id);
@@ -67,6 +68,8 @@ void links_end_conn(struct link_conn *c, const char *why)
 	if (c->link)
 		membership_link_ends(&ls->membership, c->link);
 	link_close(&c->link);
+	if (c->stream.tls && tls_peer_is_unexpected(c->stream.tls))
+		links_note_other_node(ls, &c->address);
 	conn_free(c);
 	if (known)
 		links_note_failed(ls, &id, refuses, words);
@@ -239,6 +242,10 @@ static void shaken(struct link_conn *c)
 	ev_timer_stop(ls->loop, &c->patience);
 	if (tls_peer_purpose(c->stream.tls) == TLS_JOINING) {
 		hand_over_newcomer(c);
+		return;
+	}
+	if (tls_peer_purpose(c->stream.tls) == TLS_FINDING) {
+		links_serve_finding(c);
 		return;
 	}
 	if (tls_peer_purpose(c->stream.tls) == TLS_PASSING) {

@@ -10,6 +10,7 @@
 #include "replicate/cluster/links_state.h"
 #include "replicate/cluster/pass_node.h"
 #include "replicate/cluster/place.h"
+#include "replicate/cluster/reach.h"
 
 #include "lib/base/banned.h"
 
@@ -63,14 +64,20 @@ static bool next_address(struct links *ls, const struct directory_node *n, const
 			 struct host_port *out, unsigned *round)
 {
 	const struct host_port *here = addresses_find(ls->addresses, &n->id);
+	struct host_port all[1 + NODE_ADDRESSES_MAX] = { m->found };
+	unsigned count = m->found.text[0] != '\0';
 
 	*round = m->tries;
 	if (here) {
 		*out = *here;
 		return true;
 	}
-	*round /= n->n_addresses ? n->n_addresses : 1;
-	return n->n_addresses && host_port_read(n->addresses[m->tries % n->n_addresses], out, NULL) == FAIL_NONE;
+	count += reach_member(n, all + count);
+	if (count == 0)
+		return false;
+	*round /= count;
+	*out = all[m->tries % count];
+	return true;
 }
 
 void links_dial_member(struct links *ls, const struct directory_node *n, struct link_member *m)
@@ -151,6 +158,8 @@ void links_note_up(struct links *ls, const struct node_id *id)
 	log_end(&line);
 	if (!m)
 		return;
+	if (m->dialling && strcmp(m->address.text, m->found.text) != 0)
+		m->found.text[0] = '\0';
 	m->dialling = false;
 	m->tries = 0;
 	m->state[0] = '\0';
@@ -257,6 +266,8 @@ void links_tick(struct links *ls)
 	links_dial_all(ls);
 	links_tick_relayed(ls);
 	links_check_refusals(ls);
+	links_tick_finding(ls);
+	links_tick_record(ls);
 }
 
 void links_note_join(struct links *ls, unsigned slot, struct view user, const struct join_report *report)
@@ -372,6 +383,8 @@ unsigned links_fill_status(struct links *ls, struct peer_status *out, unsigned *
 		s->behind_octets = made.octets - m->made.octets;
 		if (l)
 			describe_link(ls, l, s);
+		else if (node.n_grants == 0)
+			links_describe_search(ls, m, s->state);
 		n++;
 	}
 	directory_unref(&d);

@@ -15,6 +15,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "lib/net/network_watch.h"
+#include "replicate/cluster/abilities.h"
 #include "replicate/cluster/links_state.h"
 
 #include "lib/base/banned.h"
@@ -25,9 +26,11 @@
 
 static bool may_roam(const struct links *ls)
 {
+	const bool is_unreachable =
+		ls->n_listeners == 0 || ability_table_get(ls->node.host->abilities, &ls->node.id).serves == ABILITY_NO;
 	struct directory *d = links_directory(ls);
 	struct directory_node me;
-	bool may = directory_node(d, &ls->node.id, &me) && (me.n_grants > 0 || ls->n_listeners == 0);
+	bool may = directory_node(d, &ls->node.id, &me) && (me.n_grants > 0 || is_unreachable);
 
 	directory_unref(&d);
 	return may;
@@ -86,6 +89,7 @@ static void reset_backoff(struct links *ls)
 		ls->members[i].tries = 0;
 		ls->members[i].next = 0;
 	}
+	links_search_soon(ls);
 }
 
 /* (N1) */

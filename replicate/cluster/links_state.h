@@ -4,6 +4,7 @@
 
 #include <ev.h>
 
+#include "replicate/cluster/finding.h"
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/pass_relay.h"
 #include "replicate/cluster/tls_peer.h"
@@ -53,6 +54,7 @@ struct link_member {
 	struct behind made;         /* changes, then */
 	char state[PEER_TEXT_MAX];
 	struct host_port address;   /* tried last */
+	struct host_port found;     /* where a search has found it, which is tried first; or empty */
 	int64_t joined;
 	char join[PEER_TEXT_MAX];
 	char trouble[PEER_TEXT_MAX];
@@ -105,12 +107,29 @@ struct links {
 		int64_t suspended_ms;   /* clock_suspended_ms, as last seen */
 		int64_t quiet_until_ms; /* monotonic clock: changes of network wait until then */
 	} roaming;
+	struct link_finding {
+		struct finding_thread *search;  /* NULL: none is running */
+		struct finding_thread *serving; /* a list: members that search, and have reached this node */
+		int64_t due_ms, delay_ms;       /* of the next search, monotonic, and the one after it; 0: none is needed */
+		struct finding_leads leads;
+		bool has_failed;                  /* the last search has ended in vain, … */
+		struct finding_obstacle obstacle; /* … and has met this */
+		bool has_found;                   /* a search has found … */
+		struct node_id server;            /* … this one, as the log says */
+	} finding;
+	struct link_record {
+		bool is_changing;
+		int64_t due_ms;             /* monotonic: the next check */
+		int64_t changed_ms, gap_ms; /* the last change, and the wait that followed it */
+	} record;
 	struct membership_host membership_host;
 	struct membership membership;
 };
 
 /* links.c: the newest; a reference. */
 struct directory *links_directory(const struct links *ls);
+/* Merges a server's directory in a job, and takes over `theirs`. */
+void links_merge_directory(struct links *ls, struct fetched *theirs);
 
 /* links_conn.c: sockets. */
 void links_listen(struct links *ls);
@@ -158,6 +177,22 @@ void links_note_forgotten(struct links *ls, const struct node_id *id);
 void links_note_removed(struct links *ls, const struct node_id *id);
 /* Continues a connection that has shaken hands with TLS_RETURNING, and may free it. */
 void links_step_returning(struct link_conn *c);
+
+/* links_finding.c: servers that have moved. */
+void links_tick_finding(struct links *ls);
+/* Cancels all of its threads. */
+void links_end_finding(struct links *ls);
+/* A different node has answered at a member's address. */
+void links_note_other_node(struct links *ls, const struct host_port *address);
+/* After a suspend, or a change of network. */
+void links_search_soon(struct links *ls);
+/* Takes over a connection that has shaken hands with TLS_FINDING. */
+void links_serve_finding(struct link_conn *c);
+/* Writes the state of a full member without a link, and what the search is doing about it. */
+void links_describe_search(struct links *ls, const struct link_member *m, char out[PEER_TEXT_MAX]);
+
+/* links_record.c: the lines of reach.h in this node's record. */
+void links_tick_record(struct links *ls);
 
 /* links_members.c: who is to be dialled, and what is known of them. */
 struct link_member *links_member(struct links *ls, const struct node_id *id);

@@ -9,6 +9,7 @@
 #include "lib/net/dial.h"
 #include "replicate/cluster/pass_relay.h"
 #include "replicate/cluster/pass_state.h"
+#include "replicate/cluster/reach.h"
 #include "replicate/cluster/tls_peer.h"
 
 #include "lib/base/banned.h"
@@ -34,9 +35,8 @@ static void find_destination(struct pass_member *m, struct destination *out)
 	out->at[0] = m->override.text[0] && !pass_is_relayed(&m->link_address) ? m->override : m->link_address;
 	pthread_mutex_unlock(&m->pass->lock);
 	out->n = out->at[0].text[0] ? 1 : 0;
-	if (out->n == 0)
-		for (unsigned i = 0; i < node.n_addresses; i++)
-			out->n += host_port_read(node.addresses[i], &out->at[out->n], NULL) == FAIL_NONE;
+	if (out->n == 0 && node.record)
+		out->n = reach_member(&node, out->at);
 	directory_unref(&d);
 }
 

@@ -19,6 +19,7 @@ static const struct view protocols[] = {
 	[TLS_JOINING] = { (const uint8_t *)"\017posthorn-join/1", 16 },
 	[TLS_PASSING] = { (const uint8_t *)"\017posthorn-pass/1", 16 },
 	[TLS_RETURNING] = { (const uint8_t *)"\021posthorn-return/1", 18 },
+	[TLS_FINDING] = { (const uint8_t *)"\017posthorn-find/1", 16 },
 };
 
 #define N_PROTOCOLS (sizeof(protocols) / sizeof(protocols[0]))
@@ -36,6 +37,7 @@ struct other { /* of a connection */
 	struct node_key key;
 	bool is_unrecorded; /* this node has no record of it */
 	bool has_forgotten; /* it has no record of this node */
+	bool is_unexpected; /* its key is not the pinned one */
 };
 
 static struct other *other_of(const struct tls *tls)
@@ -84,9 +86,10 @@ static const char *why_not(struct tls *tls, const X509 *certificate)
 	if (memcmp(other->key.at, known->own.at, sizeof(known->own.at)) == 0)
 		return "the peer has this node's own key";
 	hash = key_hash_of(&other->key);
-	if (other->pinned && memcmp(hash.at, other->expected.at, sizeof(hash.at)) != 0)
+	other->is_unexpected = other->pinned && memcmp(hash.at, other->expected.at, sizeof(hash.at)) != 0;
+	if (other->is_unexpected)
 		return "a different node answered at this address";
-	if (purpose == TLS_JOINING || (purpose == TLS_RETURNING && !tls->dialled))
+	if (purpose == TLS_JOINING || purpose == (tls->dialled ? TLS_FINDING : TLS_RETURNING)) /* proof comes later */
 		return NULL;
 	other->is_unrecorded = known->has_record && !known->has_record(known->ctx, &other->key);
 	if (other->is_unrecorded || !known->is_member(known->ctx, &other->key))
@@ -243,6 +246,11 @@ struct tls *tls_peer_dial_join(struct tls_context *ctx, int fd, const struct key
 	return dial(ctx, fd, TLS_JOINING, expected);
 }
 
+struct tls *tls_peer_dial_find(struct tls_context *ctx, int fd)
+{
+	return dial(ctx, fd, TLS_FINDING, NULL);
+}
+
 enum tls_result tls_peer_shake(struct tls *tls, struct failure *why)
 {
 	int code;
@@ -284,6 +292,18 @@ const struct node_key *tls_peer_key(const struct tls *tls)
 bool tls_peer_is_forgotten(const struct tls *tls)
 {
 	return other_of(tls)->has_forgotten;
+}
+
+bool tls_peer_is_unexpected(const struct tls *tls)
+{
+	return other_of(tls)->is_unexpected;
+}
+
+bool tls_peer_is_for(const struct tls *tls, enum tls_purpose purpose)
+{
+	enum tls_purpose agreed;
+
+	return purpose_of(tls->ssl, &agreed) && agreed == purpose;
 }
 
 bool tls_peer_is_unknown(const struct tls *tls)

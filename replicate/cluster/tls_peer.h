@@ -7,6 +7,7 @@
  *     posthorn-join/1    from one that wants to become a member, whose key nobody knows yet
  *     posthorn-return/1  from a member to one that has no record of it (returning.h)
  *     posthorn-pass/1    between members, for sessions and requests that are passed on (pass.h)
+ *     posthorn-find/1    from a member to a server that it may not know yet (finding.h)
  *
  * One cipher suite, one group, one signature, no tickets and no middlebox mode: the handshake is under 1,100 octets, both
  * ways together.
@@ -20,7 +21,7 @@
 #include "replicate/cluster/identity.h"
 #include "lib/net/tls.h"
 
-enum tls_purpose { TLS_MEMBER, TLS_JOINING, TLS_PASSING, TLS_RETURNING };
+enum tls_purpose { TLS_MEMBER, TLS_JOINING, TLS_PASSING, TLS_RETURNING, TLS_FINDING };
 
 #define TLS_PEER_NO_RECORD "the peer has no record of this node: it is joining, is out of date, or was rolled back"
 
@@ -43,6 +44,8 @@ struct tls *tls_peer_dial_pass(struct tls_context *ctx, int fd, const struct nod
 struct tls *tls_peer_dial_return(struct tls_context *ctx, int fd, const struct node_key *expected);
 /* The same to join, by the hash of the inviter's key. */
 struct tls *tls_peer_dial_join(struct tls_context *ctx, int fd, const struct key_hash *expected);
+/* For finding.h: any key is accepted, and the caller must check it. */
+struct tls *tls_peer_dial_find(struct tls_context *ctx, int fd);
 
 /* Goes on with the handshake.  TLS_MOVED: it is done, and the two below have answers. */
 enum tls_result tls_peer_shake(struct tls *tls, struct failure *why);
@@ -56,5 +59,9 @@ void tls_peer_abandon(struct tls *tls);
 bool tls_peer_is_unknown(const struct tls *tls);
 /* Likewise: it has no record of this node, not even as a former member. */
 bool tls_peer_is_forgotten(const struct tls *tls);
+/* Likewise: it is a node, but has another key than the expected one. */
+bool tls_peer_is_unexpected(const struct tls *tls);
+/* True if this purpose was agreed on, even if the handshake then failed. */
+bool tls_peer_is_for(const struct tls *tls, enum tls_purpose purpose);
 
 #endif

@@ -72,6 +72,7 @@ static void try_vouchers(struct view chain)
 	struct vouched_node node;
 	struct directory *d;
 	struct voucher v;
+	bool is_vouched;
 
 	if (!voucher_read(view_sub(chain, 0, view_find(chain, 0, '\n')), &v))
 		return;
@@ -79,8 +80,12 @@ static void try_vouchers(struct view chain)
 	d = directory_empty();
 	if (voucher_find_grants(d, &v, &grants, NULL) == FAIL_NONE)
 		assert(!v.is_limited && grants.n == 0);
-	if (voucher_check_chain(d, &v.signer, &v.key, chain, &node, NULL) == FAIL_NONE)
+	is_vouched = voucher_check_chain(d, &v.signer, &v.key, chain, &node, NULL) == FAIL_NONE;
+	if (is_vouched)
 		assert(view_equal(node.voucher.text, v.text));
+	if (memcmp(&v.signer, &v.key, sizeof(v.key)) != 0) /* as the answer to a node that searches for its site */
+		assert((voucher_check_server(d, &v.signer, &v.key, chain, NULL) == FAIL_NONE) ==
+		       (is_vouched && !v.is_limited));
 	directory_unref(&d);
 }
 
