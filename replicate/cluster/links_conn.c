@@ -68,7 +68,7 @@ void links_end_conn(struct link_conn *c, const char *why)
 	if (c->link)
 		membership_link_ends(&ls->membership, c->link);
 	link_close(&c->link);
-	if (c->stream.tls && tls_peer_is_unexpected(c->stream.tls))
+	if (c->stream.tls && tls_peer_is_unexpected(c->stream.tls) && !pass_is_relayed(&c->address))
 		links_note_other_node(ls, &c->address);
 	conn_free(c);
 	if (known)

@@ -1,7 +1,7 @@
 /* replicate/cluster/links_finding.c - decides when this node searches for its site, and runs the threads of finding.h.
  *
- * A server is *missing* while it has no link, and has not answered either.  A laptop searches only while it has no link
- * to any server.  A full node searches whenever one is missing: the nodes that it is linked with may have been away too.
+ * A laptop searches while it has no link to any server.  A full node searches while a single one is missing: the nodes
+ * that it is linked with may have been away too.
  *
  * The first search begins after a minute, or at once when a different node answers at another address than before.
  * Each further search waits twice as long. */
@@ -92,6 +92,12 @@ static bool is_laptop(const struct links *ls)
 	return is;
 }
 
+/* True if the member was reached when it was last heard of, and the link has failed for another reason. */
+static bool has_answered(const struct link_member *m)
+{
+	return m->refuses || m->not_readmitted[0] || m->release != PEER_IS_COMPATIBLE;
+}
+
 /* Answering. ------------------------------------------------------------------------------------------------------- */
 
 static void *run_answer(void *thread)
@@ -143,7 +149,7 @@ void links_serve_finding(struct link_conn *c)
 
 /* Reporting. ------------------------------------------------------------------------------------------------------- */
 
-/* Appends to `state` what the last search has met. */
+/* Appends `state`, and what the last search has met. */
 static void put_outcome(struct buf *out, const char *state, const struct finding_obstacle *o)
 {
 	switch (o->kind) {
@@ -157,7 +163,7 @@ static void put_outcome(struct buf *out, const char *state, const struct finding
 		buf_printf(out, "%s; %s is not trusted without a new token: %s", state, o->address.text, o->why.text);
 		break;
 	case FINDING_BROKEN_OFF:
-		buf_printf(out, "%s; a new server was found at %s, but: %s", state, o->address.text, o->why.text);
+		buf_printf(out, "%s; the new server at %s has not sent its directory: %s", state, o->address.text, o->why.text);
 		break;
 	case FINDING_REMOVED_THERE:
 		buf_printf(out, "%s; %s says that this node was removed: ask the administrator", state,
@@ -176,21 +182,26 @@ void links_describe_search(struct links *ls, const struct link_member *m, char o
 {
 	const struct link_finding *f = &ls->finding;
 	const int64_t left_s = (f->due_ms - clock_steady_ms(ls->node.clock) + 999) / 1000;
-	struct buf text;
+	const bool has_obstacle = f->obstacle.kind != FINDING_NO_OBSTACLE;
+	struct buf past, text;
 
-	if (f->due_ms == 0 || !is_worth_reporting(ls))
+	if (f->due_ms == 0 || has_answered(m) || !is_worth_reporting(ls))
 		return;
+	buf_init(&past, SIZE_MAX);
 	buf_init(&text, SIZE_MAX);
-	if (f->search && f->obstacle.kind == FINDING_NO_OBSTACLE)
-		buf_printf(&text, "%s; searching for other servers", m->state);
-	else if (f->has_failed)
-		put_outcome(&text, m->state, &f->obstacle);
+	if (f->has_failed)
+		put_outcome(&past, m->state, &f->obstacle);
 	else
-		buf_puts(&text, m->state);
-	if (!f->search && f->obstacle.kind == FINDING_NO_OBSTACLE)
-		buf_printf(&text, "; next search in %s", units_duration(left_s).s);
+		buf_puts(&past, m->state);
+	if (has_obstacle)
+		buf_put(&text, buf_view(&past));
+	else if (f->search)
+		buf_printf(&text, "%s; searching for other servers", m->state);
+	else
+		buf_printf(&text, "%.*s; next search in %s", VIEW_FMT(buf_view(&past)), units_duration(left_s).s);
 	(void)snprintf(out, PEER_TEXT_MAX, "%.*s", VIEW_FMT(buf_view(&text)));
 	buf_finish(&text);
+	buf_finish(&past);
 }
 
 /* Logs the first failure, and later ones only if they say more. */
@@ -271,12 +282,15 @@ static void *run_search(void *thread)
 
 static bool is_missing(struct links *ls, const struct directory_node *n)
 {
-	const struct link_member *m;
+	return !n->left && n->n_grants == 0 && !node_id_equal(&n->id, &ls->node.id) && !peers_link(ls->peers, &n->id);
+}
 
-	if (n->left || n->n_grants > 0 || node_id_equal(&n->id, &ls->node.id) || peers_link(ls->peers, &n->id))
-		return false;
-	m = links_member(ls, &n->id);
-	return m && !m->refuses && !m->not_readmitted[0] && m->release == PEER_IS_COMPATIBLE;
+/* A server with a local override is dialled only there. */
+static bool needs_address(struct links *ls, const struct node_id *server)
+{
+	const struct link_member *m = links_member(ls, server);
+
+	return m && !has_answered(m) && !addresses_find(ls->addresses, server);
 }
 
 /* Finds the next missing server.  *at is 0 at first.  False: there are no more. */
@@ -298,7 +312,6 @@ static bool needs_search(struct links *ls, const struct directory *d)
 	return !(me.n_grants > 0 && peers_any_whole(ls->peers)) && next_missing(ls, d, &at, &server);
 }
 
-/* A server with a local override is dialled only there. */
 static void start_search(struct links *ls, const struct directory *d)
 {
 	struct finding_thread *t = thread_create(ls, finish_search);
@@ -311,7 +324,7 @@ static void start_search(struct links *ls, const struct directory *d)
 				      .is_canceled = &t->is_canceled,
 				      .leads = ls->finding.leads };
 	for (size_t at = 0; s->n_wanted < FINDING_WANTED_MAX && next_missing(ls, d, &at, &server);)
-		if (!addresses_find(ls->addresses, &server.id))
+		if (needs_address(ls, &server.id))
 			s->wanted[s->n_wanted++] = server.id;
 	ls->finding.search = t;
 	if (!thread_start(t, run_search)) {

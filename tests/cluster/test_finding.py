@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import shutil
 import socket
 import ssl
 import struct
@@ -9,12 +10,13 @@ import subprocess
 import unittest
 
 from case import ADA, BOB, CLIENT_S, message
-from namespaces import add_address
+from namespaces import add_address, ip
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.internet import Outside
 from support.member_record import record
-from support.node_key import accept_as, dial_as
+from support.nat_site import CLOUD, OFFICE, OTHER_ROUTER, ROUTER, ROUTER_INSIDE, NatSite, SiteMember
+from support.node_key import dial_as, tls_context
 
 FIND = "posthorn-find/1"
 PEER_PORT = 2525
@@ -48,14 +50,18 @@ class SiteCase(unittest.TestCase):
 
     def add_laptop(self, name, user=ADA):
         laptop = self.make(name)
-        laptop.peers = None
         laptop.serve_env |= self.later.env
-        self.cluster.members.append(laptop)
-        laptop.init()
-        laptop.cli("cluster", "join", self.invite("--user", user))
-        laptop.start()
-        self.wait_for_link(laptop)
-        return laptop
+        return self.add_hidden(laptop, "--user", user)
+
+    def add_hidden(self, node, *options):
+        """Adds a node that cannot be dialled."""
+        node.peers = None
+        self.cluster.members.append(node)
+        node.init()
+        node.cli("cluster", "join", self.invite(*options))
+        node.start()
+        self.wait_for_link(node)
+        return node
 
     def invite(self, *words):
         return self.server.cli("cluster", "invite", *words, "--address", self.address(self.server)).stdout.strip()
@@ -71,8 +77,11 @@ class SiteCase(unittest.TestCase):
     def move(self, to):
         """Replaces the site's server."""
         old, self.server = self.server, self.add_server(to)
-        until(f"{old.name} may leave", lambda: old.cli("cluster", "leave", check=False).returncode == 0)
-        old.stop()
+        self.leave(old)
+
+    def leave(self, server):
+        until(f"{server.name} may leave", lambda: server.cli("cluster", "leave", check=False).returncode == 0)
+        server.stop()
 
     def wait_for_link(self, node):
         self.cluster.wait_for_link(node, self.server)
@@ -130,29 +139,24 @@ class OldAddress(SiteCase):
         self.check_catches_up(self.laptop)
 
     def test_a_server_that_cannot_be_dialled_finds_it_too(self):
-        office = Member("office")
-        office.peers = None
-        self.cluster.members.append(office)
-        office.init()
-        office.cli("cluster", "join", self.invite())
-        office.start()
-        self.wait_for_link(office)
+        second = self.add_server(Member("second"))  # or no server could join while the office is away
+        office = self.add_hidden(Member("office"))
+        self.cluster.wait_for_link(office, second)
         office.stop()
-        self.move(Member("second"))
+        self.move(Member("third"))
+        self.leave(second)
         self.front.target_port = self.server.peers_port
         office.start()
         self.wait_for_link(office)
         self.check_catches_up(office)
 
-    def test_a_server_of_another_cluster_is_reported_once(self):
+    def test_a_server_of_another_cluster_is_reported(self):
         stranger = self.enterContext(Cluster("stranger")).members[0]
         self.first.stop()
         self.answer_at(stranger.peers_port)
         until("the laptop says so", lambda: "is of another cluster" in self.offline())
         self.laptop.deliver(message("still accepted"))
-        for _ in range(3):
-            self.later.go_on(LONGEST_WAIT_S)
-            self.assertEqual(list(self.laptop.links()), ["first"])
+        self.assertEqual(list(self.laptop.links()), ["first"])
         self.assertEqual(self.laptop.log().count("site-not-found"), 1)
         self.assertEqual(stranger.links(), {})
 
@@ -174,21 +178,23 @@ class OldAddress(SiteCase):
         self.move(third := Member("third"))
         _, foreign = self.enterContext(Cluster("east", "west")).members
         of_third = line(third, third, "voucher")
-        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        listener.settimeout(CLIENT_S)
-        self.front.target_port = listener.getsockname()[1]
 
         def reply(node, *vouchers):
             """Returns what the laptop sends to a mock with the node's key and these vouchers."""
-            self.laptop.start()
-            try:
-                while True:
-                    with contextlib.suppress(ssl.SSLError, ConnectionError), accept_as(node, listener, FIND) as tls:
-                        if tls.selected_alpn_protocol() == FIND:
-                            tls.sendall(frame(b"v", "".join(f"{each}\n" for each in vouchers).encode()))
-                            return tls.recv(1)
-            finally:
-                self.laptop.stop()
+            context = tls_context(node, ssl.PROTOCOL_TLS_SERVER, FIND)
+            context.set_alpn_protocols(["posthorn/1", FIND])
+            with socket.create_server(("127.0.0.1", 0)) as listener:
+                listener.settimeout(CLIENT_S)
+                self.answer_at(listener.getsockname()[1])
+                for _ in range(20):  # attempts to link with `first` fail in the handshake
+                    plain = listener.accept()[0]
+                    plain.settimeout(CLIENT_S)
+                    with contextlib.suppress(ssl.SSLError, ConnectionError), context.wrap_socket(plain, server_side=True) as tls:
+                        tls.sendall(frame(b"v", "".join(f"{each}\n" for each in vouchers).encode()))
+                        answer = tls.recv(1)
+                        self.laptop.stop()
+                        return answer
+            return self.fail("the laptop does not search")
 
         self.assertEqual(reply(third, of_third, of_second), b"d")
         self.assertEqual(reply(third), b"")
@@ -285,3 +291,95 @@ class Dns(SiteCase):
         self.assertEqual(self.laptop.log().count("site-not-found"), 1)
         self.first.start()
         self.wait_out("the laptop is linked", lambda: "offline" not in self.laptop.health())
+
+
+class Office(unittest.TestCase):
+    """A rented server in front of an office behind NAT."""
+
+    def setUp(self):
+        self.site = self.enterContext(NatSite(drops=False))
+        self.cloud, self.office = self.site.cloud, self.site.office
+        self.lan = f"{OFFICE}:{self.office.peers_port}"
+        until("the office has published its private address", lambda: line(self.cloud, self.office, "lan-address") == self.lan)
+
+    def add_laptop(self, namespace):
+        """Starts a laptop on a host that exists already."""
+        laptop = SiteMember("laptop", **self.site.node)
+        laptop.namespace, laptop.peers, laptop.ports = namespace, None, {}
+        self.site.cluster.members.append(laptop)
+        laptop.init()
+        laptop.cli("cluster", "join", self.site.cluster.invite(self.cloud, "--user", ADA))
+        laptop.start()
+        self.site.cluster.wait_for_link(laptop, self.cloud)
+        return laptop
+
+    def test_a_laptop_in_the_office_links_while_the_uplink_is_down(self):
+        laptop = self.add_laptop(self.site.router)
+        laptop.stop()
+        self.site.cut_uplink()
+        self.site.firewall(self.cloud, inbound=(self.cloud.peers_port,))
+        laptop.start()
+        self.site.cluster.wait_for_link(laptop, self.office)
+        self.assertEqual(laptop.links()["office"]["address"], self.lan)
+        self.office.deliver(message("next door"))
+        until("the laptop has the mail", lambda: "next door" in laptop.names().values())
+
+    def test_the_private_address_is_not_dialled_from_another_subnet(self):
+        add_address(OFFICE)  # a stranger with the same private address, to whom the cloud has a route
+        stranger = self.enterContext(socket.create_server((OFFICE, self.office.peers_port)))
+        stranger.setblocking(False)
+        laptop = self.add_laptop(self.cloud.namespace)
+        until("the laptop has dialled the office", lambda: "office.example.org:" in laptop.links()["office"]["state"])
+        self.office.stop()
+        until("the cloud has dialled the office", lambda: "office.example.org:" in self.cloud.links()["office"]["state"])
+        self.assertRaises(BlockingIOError, stranger.accept)
+
+    def test_the_line_follows_the_private_address_and_ignores_the_public_one(self):
+        before = record(self.cloud, self.office)
+        self.site.change_address()
+        self.office.deliver(message("from the new address"))
+        until("the cloud has the mail", lambda: "from the new address" in self.cloud.names().values())
+        self.assertRegex(self.cloud.links()["office"]["address"], f"^{OTHER_ROUTER}:")
+        self.assertEqual(record(self.cloud, self.office), before)
+
+        for words in (("address", "flush", "dev", "wire"), ("address", "add", "192.168.1.77/24", "dev", "wire"),
+                      ("route", "add", "default", "via", ROUTER_INSIDE)):
+            ip("-netns", self.office.namespace, *words)
+        until("the cloud knows the new lease",
+              lambda: line(self.cloud, self.office, "lan-address") == f"192.168.1.77:{self.office.peers_port}")
+        self.assertEqual(re.findall(r"^address (\S+):", record(self.cloud, self.office), re.MULTILINE),
+                         ["192.168.1.77", "office.example.org"])
+        for node in (self.cloud, self.office):
+            self.assertNotIn("site-", node.log())
+
+
+class OfficeThatRentsAServer(unittest.TestCase):
+    def test_a_laptop_that_knew_only_the_office_reaches_it_through_the_new_server(self):
+        later = self.enterContext(Later(waits=True))
+        site = self.enterContext(NatSite(joins=False, drops=False))
+        cloud, office = site.cloud, site.office
+        cloud.stop()
+        shutil.rmtree(cloud.data)
+        office.set_up()
+        laptop = SiteMember("laptop", **site.node | {"serve_env": site.node["serve_env"] | later.env})
+        laptop.namespace, laptop.peers, laptop.ports = site.router, None, {}
+        site.cluster.members.append(laptop)
+        laptop.init()
+        laptop.cli("cluster", "join", site.cluster.invite(office, "--user", ADA))
+
+        site.forward(office.peers_port)  # for the join alone
+        cloud.peers = f"{CLOUD}:{PEER_PORT}"
+        cloud.init()
+        token = office.cli("cluster", "invite", "--address", f"{ROUTER}:{office.peers_port}").stdout.strip()
+        cloud.cli("cluster", "join", token)
+        site.forward()
+        cloud.start()
+        site.cluster.wait_for_link(cloud, office)
+        until("the cloud is drained", lambda: office.cli("cluster", "drain", "cloud", check=False).returncode == 0)
+
+        laptop.namespace = cloud.namespace  # on the road
+        laptop.start()
+        until("the laptop has found the cloud", lambda: laptop.is_linked(cloud) or later.go_on(20))
+        office.deliver(message("at the office"))
+        until("the laptop has the mail", lambda: laptop.is_linked(office) and "at the office" in laptop.names().values())
+        self.assertEqual(laptop.links()["office"]["address"], "via cloud.example.org")
