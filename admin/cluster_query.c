@@ -4,7 +4,9 @@
 #include <stdio.h>
 
 #include "admin/backup/share.h"
+#include "admin/commands/cluster/departure.h"
 #include "admin/commands/cluster/in_step.h"
+#include "admin/commands/cluster/site_move_job.h"
 #include "admin/commands/trace/trace_query.h"
 #include "admin/commands/users/last_logins.h"
 #include "admin/placement/copies.h"
@@ -30,6 +32,8 @@ static const struct query_kind {
 	{ PASS_DIAL_BACK_QUERY, pass_answer_dial_back },
 	{ "ping", answer_ping },
 	{ "copies", copies_answer },
+	{ SUCCESSOR_QUERY, departure_answer_successor },
+	{ SITE_MOVE_QUERY, site_move_answer },
 	{ ERASURE_QUERY_KIND, erasure_query_answer },
 	{ "trace", trace_query_answer },
 	{ TRACE_SEARCH_QUERY, trace_query_answer },

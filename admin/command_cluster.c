@@ -1,6 +1,7 @@
 /* admin/command_cluster.c - who is in the cluster: inviting, joining, leaving. */
 #include "admin/audit/audit.h"
 #include "admin/command_table.h"
+#include "admin/commands/cluster/departure.h"
 #include "admin/commands/cluster/filter_changes.h"
 #include "admin/placement/status.h"
 #include "admin/typos.h"
@@ -487,7 +488,7 @@ static int part(struct command_ctx *ctx)
 }
 
 /* The command line asks the person before it takes the node out (main/cli.c). */
-static int warn_of_leaving(struct command_ctx *ctx)
+static int warn_of_leaving(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct directory *d = ctx->host->directory(ctx->host);
 	struct failure why;
@@ -496,7 +497,12 @@ static int warn_of_leaving(struct command_ctx *ctx)
 	directory_unref(&d);
 	if (f != FAIL_NONE)
 		return command_failed(ctx, &why);
-	command_err(ctx, "%s leaves the cluster permanently.  To rejoin, it must start with an empty store.\n", ctx->host->name);
+	if (departure_check(ctx, args, identity_id(ctx->host->identity)) != COMMAND_DONE)
+		return COMMAND_FAILED;
+	departure_note_laptops(ctx);
+	if (args->given[OPTION_ASK])
+		command_err(ctx, "%s leaves the cluster permanently.  To rejoin, it must start with an empty store.\n",
+			    ctx->host->name);
 	return COMMAND_DONE;
 }
 
@@ -509,8 +515,9 @@ static int run_cluster_leave(struct command_ctx *ctx, const struct command_args 
 
 	if (h->damage)
 		return command_failed(ctx, h->damage);
-	if (args->given[OPTION_ASK])
-		return warn_of_leaving(ctx);
+	code = warn_of_leaving(ctx, args);
+	if (code != COMMAND_DONE || args->given[OPTION_ASK])
+		return code;
 	audit_flush(h); /* the cluster will not hear of the result */
 	if (hand_all_over(h, &why) != FAIL_NONE)
 		return say_not_left(ctx, &why);
@@ -576,6 +583,10 @@ static int run_cluster_remove(struct command_ctx *ctx, const struct command_args
 		mem_free(name);
 		return command_failed(ctx, &why);
 	}
+	if (departure_check(ctx, args, &op.id) != COMMAND_DONE) {
+		mem_free(name);
+		return COMMAND_FAILED;
+	}
 	placement_warn_of_removal(ctx, &op.id, args->given[OPTION_ASK]);
 	if (args->given[OPTION_ASK]) {
 		warn_of_removal(ctx, &op.id, name);
@@ -624,20 +635,22 @@ COMMAND(cluster_address, "cluster address", HELP_CLUSTER, NO_HOLDER,
 
 COMMAND(cluster_leave, "cluster leave", HELP_CLUSTER, NO_HOLDER,
 	.run = run_cluster_leave,
-	.options = TAKES(OPTION_ASK),
+	.options = TAKES(OPTION_YES, OPTION_ASK),
 	.question = "Remove the node anyway?",
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true, .if_drained = true },
 	.summary = "remove this node from the cluster permanently",
 	.details = "Another node must already have all of this node's data; the command does not\n"
 		   "wait for replication.  This node keeps its copy of the mail.  If no other server\n"
-		   "holds all of its users, run cluster drain first.");
+		   "holds all of its users, run cluster drain first.  Needs --yes while client_host\n"
+		   "or a domain's MX records lead to no other server; see site move.");
 
 COMMAND(cluster_remove, "cluster remove", HELP_CLUSTER, NO_HOLDER,
 	.run = run_cluster_remove, .words = "NODE", .least = 1, .most = 1,
-	.options = TAKES(OPTION_ASK, OPTION_JSON),
+	.options = TAKES(OPTION_YES, OPTION_ASK, OPTION_JSON),
 	.question = "Remove the node anyway?",
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "remove a permanently lost node",
 	.details = "Changes that only the removed node had are lost.  To remove a working node, run\n"
 		   "cluster leave on it.  Lists the filters, forwards and vacation replies that the\n"
-		   "node has changed: if it was stolen, check them.");
+		   "node has changed: if it was stolen, check them.  Needs --yes if the node is\n"
+		   "connected, and client_host or a domain's MX records lead to no other server.");

@@ -26,8 +26,7 @@ static bool has_finding(const struct health *h, enum health_check check)
 	return false;
 }
 
-/* True if the default route has a relay, or cannot be read. */
-static bool may_use_relay(struct node_host *host)
+bool health_may_use_relay(struct node_host *host)
 {
 	struct record *r = NULL;
 	struct failure why;
@@ -66,7 +65,7 @@ void health_check_abilities(struct health *h)
 			   health_report(h, HEALTH_CANNOT_RECEIVE, VIEW_NONE,
 					 "no server can be reached on port 25 from the Internet, so no mail arrives"),
 			   "open or forward port 25 of one server, and check the address record of its name");
-	if (nobody_sends(h, &sends) && !may_use_relay(h->host))
+	if (nobody_sends(h, &sends) && !health_may_use_relay(h->host))
 		health_fix(
 			h,
 			health_report(h, HEALTH_CANNOT_SEND, VIEW_NONE,

@@ -20,6 +20,8 @@ bool health_is_ignored(const struct node_policy *p, enum health_check check);
 bool health_is_laptop(const struct health *h);
 /* True if this node has left the cluster, or its directory has its removal. */
 bool health_has_left(const struct health *h);
+/* True if the default route has a relay, or cannot be read.  Blocks. */
+bool health_may_use_relay(struct node_host *host);
 
 void health_check_service(struct health *h); /* node.c */
 void health_check_node(struct health *h);
@@ -41,6 +43,7 @@ void health_check_sealing(struct health *h);   /* sealing.c */
 void health_check_ldap(struct health *h);      /* ldap.c */
 void health_check_peers(struct health *h);     /* cluster.c */
 void health_check_abilities(struct health *h); /* abilities.c; after health_check_queue */
+void health_check_site_move(struct health *h); /* site_move.c */
 void health_check_backups(struct health *h);   /* backup.c */
 
 /* Reports those of `names`, separated by spaces, that the administrator's own certificate lacks. */

@@ -134,6 +134,7 @@ static const struct {
 	[HEALTH_POSTPONED] = { "changes-postponed", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LAPTOP_OF_LEAVER] = { "laptop-of-leaver", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_MAIL_STRANDED] = { "mail-stranded", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_SITE_MOVE_WAITING] = { "site-move-waiting", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LIMITS_DIFFER] = { "limits-differ", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_CANNOT_RECEIVE] = { "cannot-receive", HEALTH_ERROR, HEALTH_OF_CLUSTER },
 	[HEALTH_CANNOT_SEND] = { "cannot-send", HEALTH_ERROR, HEALTH_OF_CLUSTER },
@@ -145,10 +146,11 @@ static const struct {
 
 /* These need the directory of domains, users and nodes. */
 static void (*const directory_checks[])(struct health *h) = {
-	health_check_setup,    health_check_directory, health_check_queue,     health_check_relays,
-	health_check_maildrop, health_check_migration, health_check_peers,     health_check_backups,
-	health_check_dns,      health_check_webhooks,  health_check_reports,   health_check_dns_upkeep,
-	health_check_sealing,  health_check_missing,   health_check_late_mail, health_check_abilities,
+	health_check_setup,     health_check_directory, health_check_queue,     health_check_relays,
+	health_check_maildrop,  health_check_migration, health_check_peers,     health_check_backups,
+	health_check_dns,       health_check_webhooks,  health_check_reports,   health_check_dns_upkeep,
+	health_check_sealing,   health_check_missing,   health_check_late_mail, health_check_abilities,
+	health_check_site_move,
 };
 
 const char *health_severity_name(enum health_severity s)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "admin/audit/writer.h"
+#include "admin/commands/cluster/site_move_job.h"
 #include "admin/health/directory.h"
 #include "admin/health/dns.h"
 #include "admin/health/events.h"
@@ -49,6 +50,7 @@ struct health_monitor {
 	struct health_mail mail;
 	struct webhook_events *webhooks;
 	struct audit_writer *audit;
+	struct site_move_job *site_move;
 	struct health_events announced;
 	pthread_mutex_t lock; /* protects the fields below */
 	struct backup_outcome backup;
@@ -161,6 +163,7 @@ void health_monitor_create(struct node_host *host)
 	host->health = m;
 	webhook_events_start(m->webhooks); /* first, so that it stops last */
 	m->audit = audit_writer_create(host, m->webhooks);
+	m->site_move = site_move_job_create(host);
 	scheduler_add(m->host->scheduler, job, m, &m->job);
 	m->dns_upkeep = dns_upkeep_create(host);
 }
@@ -176,6 +179,7 @@ void health_monitor_destroy(struct health_monitor **at)
 
 	*at = NULL;
 	dns_watch_destroy(&m->dns);
+	site_move_job_destroy(&m->site_move);
 	audit_writer_destroy(&m->audit);
 	webhook_events_destroy(&m->webhooks);
 	dns_upkeep_destroy(&m->dns_upkeep);
@@ -220,6 +224,11 @@ struct webhook_events *health_monitor_webhooks(struct health_monitor *m)
 struct audit_writer *health_monitor_audit(struct health_monitor *m)
 {
 	return m->audit;
+}
+
+struct site_move_job *health_monitor_site_move(struct health_monitor *m)
+{
+	return m->site_move;
 }
 
 void health_monitor_note_account(struct health_monitor *m, struct view user, const struct home *h)

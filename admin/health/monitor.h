@@ -13,6 +13,7 @@ struct dns_watch;
 struct health_directory_cache;
 struct health_queue_cache;
 struct home;
+struct site_move_job;
 struct webhook_events;
 struct health_reports_cache;
 
@@ -33,6 +34,8 @@ struct health_directory_cache *health_monitor_directory(struct health_monitor *m
 struct webhook_events *health_monitor_webhooks(struct health_monitor *m);
 /* The same for the writer of the audit log. */
 struct audit_writer *health_monitor_audit(struct health_monitor *m);
+/* The same for the job that moves the site. */
+struct site_move_job *health_monitor_site_move(struct health_monitor *m);
 /* Reports an account's new state, which may change the webhooks.  Does not block. */
 void health_monitor_note_account(struct health_monitor *m, struct view user, const struct home *h);
 

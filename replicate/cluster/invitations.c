@@ -223,3 +223,37 @@ enum fail invitations_take(const char *data, const uint8_t secret[TOKEN_SECRET_L
 	datafile_unlock(&lock);
 	return f;
 }
+
+/* Who has taken it. ------------------------------------------------------------------------------------------------ */
+
+struct invitation_name invitations_name(const uint8_t secret[TOKEN_SECRET_LEN])
+{
+	struct invitation_name name;
+
+	(void)snprintf(name.s, sizeof(name.s), "%s", hash_hex(secret).s);
+	return name;
+}
+
+bool invitations_find_taker(const char *data, struct view name, struct node_id *out)
+{
+	struct buf text, bytes;
+	struct node_key key;
+	bool is_taken = false;
+
+	buf_init(&text, FILE_MAX);
+	buf_init(&bytes, NODE_KEY_LEN);
+	if (read_file(data, &text, NULL) != FAIL_NONE)
+		buf_clear(&text);
+	for (struct view rest = buf_view(&text); rest.len > 0 && !is_taken;) {
+		const struct line l = split(view_cut(&rest, '\n'));
+
+		is_taken = view_equal(l.hash, name) && buf_unhex(&bytes, l.key) && bytes.len == NODE_KEY_LEN;
+	}
+	if (is_taken) {
+		memcpy(key.at, bytes.at, NODE_KEY_LEN);
+		*out = node_id_of_key(&key);
+	}
+	buf_finish(&text);
+	buf_finish(&bytes);
+	return is_taken;
+}

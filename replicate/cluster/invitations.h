@@ -34,4 +34,12 @@ FAIL_CHECK enum fail invitations_take(const char *data, const uint8_t secret[TOK
 				      const struct node_key *key, int64_t now, struct invitation *out,
 				      struct failure *why);
 
+/* Names an invitation, without giving its secret away. */
+struct invitation_name {
+	char s[64 + 1];
+};
+struct invitation_name invitations_name(const uint8_t secret[TOKEN_SECRET_LEN]);
+/* Finds the node that has taken the invitation.  False: none has, or the invitation is forgotten. */
+bool invitations_find_taker(const char *data, struct view name, struct node_id *out);
+
 #endif

@@ -4,14 +4,24 @@
 
 #include "lib/base/banned.h"
 
-static const char *const move_keys[] = { SITE_MOVE_TO_KEY,   SITE_MOVE_TOKEN_KEY, SITE_MOVE_BY_KEY, SITE_MOVE_DRAIN_KEY,
-					 SITE_MOVE_SKIP_KEY, SITE_MOVE_STAGE_KEY, "unlisted" };
+static const char *const move_keys[] = { SITE_MOVE_TO_KEY,    SITE_MOVE_TOKEN_KEY, SITE_MOVE_BY_KEY,
+					 SITE_MOVE_DRAIN_KEY, SITE_MOVE_SKIP_KEY,  SITE_MOVE_BEGAN_KEY,
+					 SITE_MOVE_STAGE_KEY, DNS_UNLISTED_KEY };
 
 static bool has_left(const struct directory *d, const struct node_id *id)
 {
 	struct directory_node node;
 
 	return directory_node(d, id, &node) && node.left;
+}
+
+bool site_move_has_left(struct node_host *host)
+{
+	struct directory *d = host->directory(host);
+	const bool left = has_left(d, identity_id(host->identity));
+
+	directory_unref(&d);
+	return left;
 }
 
 /* A server that was removed in the middle of its move has not finished it. */
@@ -73,7 +83,8 @@ enum fail site_move_read(struct node_host *host, struct site_move *out, struct f
 		if (!node_id_of_hex(nodes.at[i]->name, &from))
 			continue;
 		other = parse_move(host, &from, record_ref(nodes.at[i]));
-		if (other.phase == SITE_MOVE_RUNNING || (other.phase != SITE_MOVE_NONE && out->phase == SITE_MOVE_NONE)) {
+		if (other.phase == SITE_MOVE_RUNNING ||
+		    (other.phase != SITE_MOVE_NONE && out->phase == SITE_MOVE_NONE)) {
 			site_move_finish(out);
 			*out = other;
 		} else {

@@ -340,6 +340,8 @@ static enum fail gather_import(struct config_call *c, struct buf *edits, struct 
 
 		if (key.scope == CONF_IN_FILE || set->line == 0)
 			continue;
+		if (key.scope != CONF_BY_BROWSER && c->ctx->web_user.len > 0) /* in a move that a browser has started */
+			continue;
 		f = read_from_file(c, &key, &value, why);
 		if (f != FAIL_NONE)
 			return f;
