@@ -32,7 +32,7 @@ await browse(async (page) => {
   await check(page, 'a drained node');
   await press(section, 'Leave the cluster…');
   await Promise.all([
-    page.waitForResponse((response) => response.request().postData()?.includes('"leave"')),
+    page.waitForResponse((response) => response.request().postData()?.includes('"leave","--yes"')),
     press(dialog, 'Leave the cluster'),
   ]);
 });

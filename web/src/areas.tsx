@@ -10,6 +10,7 @@ import { Backups } from './pages/backups.tsx';
 import { Bans } from './pages/bans.tsx';
 import { CertificatePage } from './pages/certificate.tsx';
 import { Checks, Cluster } from './pages/cluster.tsx';
+import { SiteMove } from './pages/cluster_move.tsx';
 import { Devices } from './pages/devices.tsx';
 import { Domains } from './pages/domains.tsx';
 import { Groups } from './pages/groups.tsx';
@@ -82,6 +83,7 @@ export function areas(): [Area, ...Area[]] {
     area(Server, [
       page('nodes', t('Servers'), Cluster, 'cluster.html'),
       page('certificate', t('Certificates'), CertificatePage, 'tls.html'),
+      page('move', t('Move this site'), SiteMove, 'cluster.html#moving-a-site'),
       page('checks', t('Checks'), Checks, 'failover.html#the-drill'),
     ]),
     area(SlidersHorizontal, [page('settings', t('Settings'), Settings, 'settings.html')]),

@@ -13,6 +13,7 @@ import { PlainTable } from '../table.tsx';
 import { hasAbilities, ServerAbilities } from './cluster_abilities.tsx';
 import { backlogText, Diagram, linkState } from './cluster_diagram.tsx';
 import { Drill } from './cluster_drill.tsx';
+import { departureWarnings } from './cluster_move.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
 import { options, splitList, usePolling } from './commands.tsx';
 import { DataCheck } from './data_check.tsx';
@@ -91,12 +92,13 @@ async function remove({ name, id, link }: ClusterNode, soleUsers = 0): Promise<v
   const text = (
     <>
       {soleUsers > 0 && <strong>{loss} </strong>}
+      {await departureWarnings(['cluster', 'remove', id])}
       {advice}
     </>
   );
 
   if (!(await showDialog({ title: t('Remove {name} permanently?', { name }), yes: t('Remove'), text }))) return;
-  await run(['cluster', 'remove', id]);
+  await run(['cluster', 'remove', '--yes', id]);
   showToast(t('{name} was removed.', { name }));
 }
 

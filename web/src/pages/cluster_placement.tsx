@@ -8,6 +8,7 @@ import { plural, t } from '../i18n.ts';
 import { read, run } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Row, Rows, Section } from '../page.tsx';
+import { departureWarnings } from './cluster_move.tsx';
 import { serversOf } from './placement.tsx';
 import type { ClusterNode, ClusterStatus, ServerLoad } from './types.ts';
 
@@ -38,10 +39,15 @@ async function drain({ id, name }: ClusterNode): Promise<void> {
 }
 
 async function leave({ name }: ClusterNode): Promise<void> {
-  const text = t('It will no longer accept mail or logins. First point your DNS records and mail clients at another node.');
+  const text = (
+    <>
+      {await departureWarnings(['cluster', 'leave'])}
+      {t('It will no longer accept mail or logins. First point your DNS records and mail clients at another node.')}
+    </>
+  );
 
   if (!(await showDialog({ title: t('Remove {name} permanently?', { name }), text, yes: t('Leave the cluster') }))) return;
-  await run(['cluster', 'leave']);
+  await run(['cluster', 'leave', '--yes']);
   showToast(t('{name} has left the cluster. Continue on another node.', { name }));
 }
 
@@ -123,7 +129,7 @@ export function ClusterPlacement({ status, reload }: PlacementProps): JSX.Elemen
   return (
     <Section
       title={t('Placement')}
-      lead={t('To move to a new server, add it, drain the old one, and let that leave the cluster.')}
+      lead={t('Each user is held by some or all servers. To replace a server, use “Move this site”.')}
     >
       <Rows label={t('Placement')}>
         {servers.map((node) => (

@@ -148,6 +148,7 @@ function nodeFixes(): Row[] {
         isPerNode: true,
       },
     ],
+    [['site-move-waiting'], { path: ['move'], label: t('Move this site'), advice: t('See what the move waits for.') }],
     [
       ['no-client-host'],
       {
