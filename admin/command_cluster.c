@@ -7,6 +7,7 @@
 #include "admin/typos.h"
 #include "mailbox/users/placement.h"
 #include "conf/conf.h"
+#include "replicate/cluster/abilities.h"
 #include "replicate/cluster/invitations.h"
 #include "replicate/cluster/joining.h"
 #include "replicate/cluster/reach.h"
@@ -183,6 +184,26 @@ static enum fail put_token(struct inviting *in, struct buf *out, struct failure 
 	return f;
 }
 
+/* A token names only its inviter, so one from a server behind NAT is of no use outside that network. */
+static void note_reachable_server(struct command_ctx *ctx)
+{
+	struct node_host *h = ctx->host;
+	struct directory *d = h->directory(h);
+	bool is_due = ability_table_get(h->abilities, identity_id(h->identity)).serves == ABILITY_NO;
+	struct directory_node n;
+
+	for (size_t i = 0; is_due && i < directory_count(d, DIRECTORY_NODES); i++) {
+		if (!directory_node_at(d, i, &n) || n.left || ability_table_get(h->abilities, &n.id).serves != ABILITY_YES)
+			continue;
+		command_err(ctx,
+			    "note: this server cannot be reached from the Internet; to invite a node outside its network, "
+			    "run the command on %.*s\n",
+			    VIEW_FMT(n.name));
+		is_due = false;
+	}
+	directory_unref(&d);
+}
+
 static void say_invited(struct inviting *in)
 {
 	command_err(in->ctx, "Within an hour, run this on the new node; TOKEN is the last line below:\n"
@@ -193,6 +214,7 @@ static void say_invited(struct inviting *in)
 	command_err(in->ctx, ".\n");
 	if (!in->ctx->host->peers)
 		command_err(in->ctx, "This node must be running when the new one joins: %s\n", called_start());
+	note_reachable_server(in->ctx);
 }
 
 static int invite(struct inviting *in)
