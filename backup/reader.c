@@ -2,7 +2,7 @@
  *
  * An object is looked up in the node's store, then in the downloaded packs, then in the lists.  A pack may hold
  * unlisted objects: its list was damaged, or a tree referenced a missing object (plan.h, P2) and was uploaded by every
- * run until it was complete.  So the last resort is to fetch the packs without a list, and those of the run itself. */
+ * run until it was complete.  So the last resort is to fetch the packs of the run itself, then those without a list. */
 #include "backup/reader.h"
 
 #include <git2.h>
@@ -107,7 +107,7 @@ static enum fail read_lists(struct backup_reader *r, struct failure *why)
 	for (size_t i = 0; i < c->n; i++)
 		if (c->at[i].kind == BACKUP_PACK && catalog_stem_equal(&c->at[i].generation, &r->run->generation))
 			r->packs[i].state = AWAY;
-	f = lists_read(r->backup, c, &r->run->generation, take_list, r, why);
+	f = r->backup->store ? lists_read(r->backup, c, &r->run->generation, take_list, r, why) : FAIL_NONE;
 	if (f == FAIL_NONE && r->n_places > 0)
 		qsort(r->places, r->n_places, sizeof(r->places[0]), by_id);
 	return f;
@@ -206,11 +206,37 @@ static enum fail read_here(struct backup_reader *r, const struct oid *id, enum o
 	return f;
 }
 
+static bool is_of_run(const struct backup_reader *r, size_t at)
+{
+	return catalog_stem_equal(&r->catalog->at[at].run, &r->run->run);
+}
+
+static bool is_unlisted(const struct backup_reader *r, size_t at)
+{
+	return !r->packs[at].listed;
+}
+
+/* Downloads the packs that `fits` accepts, newest first, until one has the object. */
+static enum fail search_packs(struct backup_reader *r, bool (*fits)(const struct backup_reader *r, size_t at),
+			      const struct oid *id, enum object_type *type, struct buf *out, struct failure *why)
+{
+	enum fail f = FAIL_NOTFOUND;
+
+	for (size_t i = r->catalog->n; f == FAIL_NOTFOUND && i-- > 0;) {
+		if (r->packs[i].state != AWAY || !fits(r, i))
+			continue;
+		f = bring(r, i, why);
+		if (f == FAIL_NONE)
+			f = read_here(r, id, type, out, why);
+	}
+	return f;
+}
+
 enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum object_type *type, struct buf *out,
 			     struct failure *why)
 {
-	size_t len = out->len, n = r->catalog->n;
-	enum fail f = objstore_read(r->backup->store, id, type, out, why);
+	const size_t len = out->len;
+	enum fail f = r->backup->store ? objstore_read(r->backup->store, id, type, out, why) : FAIL_NOTFOUND;
 
 	if (f == FAIL_NONE || f == FAIL_REFUSED)
 		return f;
@@ -225,15 +251,9 @@ enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum
 		if (f == FAIL_NONE)
 			f = read_here(r, id, type, out, why);
 	}
-	for (size_t i = 0; f == FAIL_NOTFOUND && i < n; i++) {
-		if (r->packs[i].state != AWAY ||
-		    (r->packs[i].listed && !catalog_stem_equal(&r->catalog->at[i].run, &r->run->run)))
-			continue;
-		f = bring(r, i, why);
-		if (f == FAIL_NONE)
-			f = read_here(r, id, type, out, why);
-	}
-	return f;
+	if (f == FAIL_NOTFOUND)
+		f = search_packs(r, is_of_run, id, type, out, why);
+	return f == FAIL_NOTFOUND ? search_packs(r, is_unlisted, id, type, out, why) : f;
 }
 
 /* Refs. ------------------------------------------------------------------------------------------------------------ */
