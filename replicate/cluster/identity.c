@@ -144,6 +144,20 @@ enum fail identity_open(const char *data, struct identity **out, struct failure 
 	return f;
 }
 
+enum fail identity_make_temporary(struct identity **out, struct failure *why)
+{
+	struct identity *me = mem_zalloc(sizeof(*me));
+	enum fail f;
+
+	me->key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
+	f = me->key ? complete(me, why) : fail_with(why, FAIL_LATER, "cannot generate a key");
+	if (f == FAIL_NONE)
+		*out = me;
+	else
+		identity_close(&me);
+	return f;
+}
+
 void identity_close(struct identity **at)
 {
 	struct identity *me = *at;

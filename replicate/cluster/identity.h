@@ -25,6 +25,8 @@ FAIL_CHECK enum fail identity_make(const char *data, struct failure *why);
 /* Reads it; makes it first in a folder that has none.  FAIL_REFUSED: something else is in its place.  Blocks on disk.
  */
 FAIL_CHECK enum fail identity_open(const char *data, struct identity **out, struct failure *why);
+/* Makes a key that is stored nowhere.  FAIL_LATER: the library cannot. */
+FAIL_CHECK enum fail identity_make_temporary(struct identity **out, struct failure *why);
 void identity_close(struct identity **me);
 
 const struct node_id *identity_id(const struct identity *me);
