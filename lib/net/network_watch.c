@@ -41,20 +41,25 @@ bool network_watch_changed(int fd)
 }
 
 /* Only an address of this host can be bound. */
+bool network_address_is_absent(const struct sockaddr_storage *address)
+{
+	const socklen_t len = address->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+	const int fd = socket(address->ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_storage any_port = *address;
+	bool is_absent;
+
+	if (fd < 0)
+		return errno == EAFNOSUPPORT;
+	((struct sockaddr_in *)&any_port)->sin_port = 0; /* same offset for IPv6 */
+	is_absent = bind(fd, (const struct sockaddr *)&any_port, len) != 0 && errno == EADDRNOTAVAIL;
+	(void)close(fd);
+	return is_absent;
+}
+
 bool network_source_is_gone(int connection)
 {
 	struct sockaddr_storage source = { 0 };
 	socklen_t len = sizeof(source);
-	bool gone;
-	int fd;
 
-	if (getsockname(connection, (struct sockaddr *)&source, &len) != 0)
-		return false;
-	((struct sockaddr_in *)&source)->sin_port = 0; /* same offset for IPv6 */
-	fd = socket(source.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return false;
-	gone = bind(fd, (const struct sockaddr *)&source, len) != 0 && errno == EADDRNOTAVAIL;
-	(void)close(fd);
-	return gone;
+	return getsockname(connection, (struct sockaddr *)&source, &len) == 0 && network_address_is_absent(&source);
 }
