@@ -69,6 +69,7 @@
 	NODE(bucket_init) NODE(bucket_status) NODE(bucket_check) NODE(bucket_adopt) NODE(bucket_recall) \
 	NODE(backup_init) NODE(backup_password) NODE(backup_show) NODE(backup_run) NODE(backup_list) \
 	NODE(backup_check) LOCAL(backup_prune) NODE(backup_restore) \
+	NODE(recovery_status) NODE(recovery_finish) \
 	NODE(certificate_install) NODE(certificate_remove) NODE(certificate_retry) \
 	NODE(hold_status) NODE(hold_fetch) \
 	NODE(checkpoint) \
@@ -96,6 +97,7 @@
 	OPTION(OPTION_COUNT, "-n", "N", "show at most N entries") \
 	OPTION(OPTION_NAME, "--name", "NAME", "this node's host name, for a new configuration file", FIELD(name)) \
 	OPTION(OPTION_JOIN, "--join", "TOKEN", "join a cluster, with a token from cluster invite", FIELD(token)) \
+	OPTION(OPTION_RECOVER, "--recover", "TARGET", "bring a lost server back from its backup", FIELD(from_backup)) \
 	OPTION(OPTION_THIN, "--thin", NULL, "hold only some message bodies (adds hold {})") \
 	OPTION(OPTION_WITH_MAIL, "--with-mail", NULL, "remove the mail too, on all nodes") \
 	OPTION(OPTION_USER, "--user", "USER", "limit the new node to this user's mail; may be repeated") \

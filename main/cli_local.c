@@ -18,14 +18,15 @@
 #include "main/offline/backup_prune.h"
 #include "main/offline/init.h"
 #include "main/offline/init_from.h"
+#include "main/offline/recover.h"
 #include "main/offline/self_signed.h"
 #include "main/offline/setup.h"
 #include "main/sendmail.h"
+#include "replicate/cluster/place.h"
 
 #include "lib/base/banned.h"
 
-#define KEY_TEXT_MAX   16384u          /* bytes: a private key */
-#define RUNTIME_FOLDER "/run/posthorn" /* contrib/posthorn.service */
+#define KEY_TEXT_MAX 16384u /* bytes: a private key */
 
 static int run_version(struct cli *cli)
 {
@@ -165,7 +166,10 @@ static int run_serve(struct cli *cli)
 	if (conf_load(cli->conf_path, &conf, &why) != FAIL_NONE)
 		return say(&why);
 	note_whole_path(cli->conf_path);
-	code = own_certificate_repair(&conf, &why) == FAIL_NONE ? node_serve(conf, cli->conf_path) : say(&why);
+	if (place_check_complete(conf->data, &why) == FAIL_NONE && own_certificate_repair(&conf, &why) == FAIL_NONE)
+		code = node_serve(conf, cli->conf_path);
+	else
+		code = say(&why);
 	conf_unref(&conf);
 	return code;
 }
@@ -238,45 +242,70 @@ static void print_what_came(const struct conf *conf, const struct init_from_resu
 		     "  %s backup init TARGET\n",
 		     conf->data, (unsigned long long)r->messages, r->users, VIEW_FMT(buf_view(&time)), called_start(),
 		     called());
+	if (!init_has_web_pages(conf))
+		(void)printf("This node has no webmail, console or calendar service yet.  To get them, add to %s:\n"
+			     "  listen { https = {\"[::]:443\"}  http = {\"[::]:80\"} }\n"
+			     "  tls { acme = yes }\n",
+			     conf->path);
 	buf_finish(&time);
+}
+
+/* The backup that `init --from` or `setup --recover` reads. */
+struct backup_origin {
+	struct init_from from;
+	struct buf secret; /* for the target */
+};
+
+/* Finish `out` also after a failure. */
+static enum fail read_origin(const struct cli *cli, struct backup_origin *out, struct failure *why)
+{
+	const struct command_args *args = &cli->args;
+	struct init_from *from = &out->from;
+	enum fail f = FAIL_NONE;
+
+	*from = (struct init_from){ .place = { .address = args->from_backup,
+					       .endpoint = args->endpoint,
+					       .region = args->region,
+					       .host_key = args->host_key },
+				    .progress = isatty(STDERR_FILENO) ? show_octets : NULL };
+	buf_init(&out->secret, BACKUP_SECRET_MAX + 1);
+	if (args->as_of)
+		f = parse_time(view_str(args->as_of), clock_unix_s(clock_system()), &from->place.as_of, why);
+	if (f == FAIL_NONE)
+		f = get_key(cli, &from->secret, why);
+	if (f == FAIL_NONE && args->secret_file) { /* root's, as a rule, and init_all becomes another user */
+		(void)buf_reserve(&out->secret, BACKUP_SECRET_MAX + 1);
+		f = backup_read_secret(args->secret_file, &out->secret, why);
+		buf_putc(&out->secret, '\0');
+		from->place.secret = (const char *)out->secret.at;
+	}
+	return f;
+}
+
+static void finish_origin(struct backup_origin *o)
+{
+	password_wipe(&o->secret);
+	buf_finish(&o->secret);
+	age_forget(&o->from.secret);
 }
 
 static int run_init_from(struct cli *cli)
 {
-	const struct command_args *args = &cli->args;
-	struct init_from from = { .place = { .address = args->from_backup,
-					     .endpoint = args->endpoint,
-					     .region = args->region,
-					     .host_key = args->host_key },
-				  .progress = isatty(STDERR_FILENO) ? show_octets : NULL };
 	struct init_from_result result;
+	struct backup_origin origin;
 	struct conf *conf = NULL;
-	struct buf secret;
 	struct failure why;
-	enum fail f = args->as_of
-			      ? parse_time(view_str(args->as_of), clock_unix_s(clock_system()), &from.place.as_of, &why)
-			      : FAIL_NONE;
+	enum fail f = read_origin(cli, &origin, &why);
 
 	if (f == FAIL_NONE)
-		f = get_key(cli, &from.secret, &why);
-	buf_init(&secret, BACKUP_SECRET_MAX + 1);
-	if (f == FAIL_NONE && args->secret_file) { /* root's, as a rule, and init_all becomes another user */
-		(void)buf_reserve(&secret, BACKUP_SECRET_MAX + 1);
-		f = backup_read_secret(args->secret_file, &secret, &why);
-		buf_putc(&secret, '\0');
-		from.place.secret = (const char *)secret.at;
-	}
-	if (f == FAIL_NONE)
-		f = init_all(cli->conf_path, args->name, &conf, &why);
+		f = init_all(cli->conf_path, cli->args.name, &conf, &why);
 	if (f == FAIL_NONE || (f == FAIL_EXISTS && conf))
-		f = init_from_backup(conf, &from, &result, &why);
-	if (from.progress)
+		f = init_from_backup(conf, &origin.from, &result, &why);
+	if (origin.from.progress)
 		(void)fputs("\n", stderr);
 	if (f == FAIL_NONE)
 		print_what_came(conf, &result);
-	password_wipe(&secret);
-	buf_finish(&secret);
-	age_forget(&from.secret);
+	finish_origin(&origin);
 	conf_unref(&conf);
 	return f == FAIL_NONE ? COMMAND_DONE : say(&why);
 }
@@ -305,6 +334,27 @@ COMMAND(init, "init", HELP_NODE, NO_HOLDER,
 		   "there is none.  With --from, restores the users, passwords and mail of the\n"
 		   "newest backup, as a new cluster.");
 
+static int run_setup_recover(struct cli *cli)
+{
+	const struct command_args *args = &cli->args;
+	struct backup_origin origin;
+	struct failure why;
+	enum fail f;
+
+	if (args->n > 0 || args->token || args->given[OPTION_THIN] || args->given[OPTION_PASSWORD_STDIN] ||
+	    args->given[OPTION_MAKE_PASSWORD])
+		return say_usage("--recover takes the users from the backup: give no mail address, password or token", "");
+	if (recover_is_restored(cli->conf_path)) {
+		setup_tell("there", "the recovered mail and configuration");
+		return recover_start(cli->conf_path);
+	}
+	f = read_origin(cli, &origin, &why);
+	if (f == FAIL_NONE)
+		f = recover_restore(cli->conf_path, args->name, &origin.from, &why);
+	finish_origin(&origin);
+	return f == FAIL_NONE ? recover_start(cli->conf_path) : say(&why);
+}
+
 static int run_setup(struct cli *cli)
 {
 	const struct command_args *args = &cli->args;
@@ -319,6 +369,10 @@ static int run_setup(struct cli *cli)
 		.thin = args->given[OPTION_THIN],
 	};
 
+	if (args->from_backup)
+		return run_setup_recover(cli);
+	if (args->given[OPTION_KEY_STDIN] || args->secret_file || args->endpoint || args->region || args->host_key)
+		return say_usage("the options for a backup need --recover TARGET", "");
 	if (order.user && order.token)
 		return say_usage("--join takes one token, without spaces, and no mail address", "");
 	if (!order.user && !order.token)
@@ -330,12 +384,15 @@ static int run_setup(struct cli *cli)
 
 COMMAND(setup, "setup", HELP_NODE, NO_HOLDER,
 	.run_local = run_setup, .words = "[USER]", .most = 1,
-	.options = TAKES(OPTION_NAME, OPTION_JOIN, OPTION_THIN, OPTION_PASSWORD_STDIN, OPTION_MAKE_PASSWORD),
+	.options = TAKES(OPTION_NAME, OPTION_JOIN, OPTION_THIN, OPTION_PASSWORD_STDIN, OPTION_MAKE_PASSWORD,
+			 OPTION_RECOVER, OPTION_KEY_STDIN, OPTION_REGION, OPTION_ENDPOINT, OPTION_HOST_KEY,
+			 OPTION_SECRET_FILE),
 	.summary = "set up this node and its first user",
 	.details = "Creates the configuration, domain, user, DKIM key and certificate, starts the\n"
 		   "node, and shows the DNS records to publish.  Overwrites nothing and can be\n"
 		   "repeated.  With --join instead of USER, the node joins a cluster; a token that\n"
-		   "is limited to some users sets up a laptop.");
+		   "is limited to some users sets up a laptop.  With --recover, the node becomes a\n"
+		   "lost server again, from the newest backup; --name chooses among several.");
 
 static int run_sieve_check(struct cli *cli)
 {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "admin/backup/recovery.h"
 #include "admin/backup/schedule.h"
 #include "admin/commands/import/background.h"
 #include "admin/health/monitor.h"
@@ -555,6 +556,7 @@ static void destroy_upkeep(struct node *n)
 static void start_backups(struct node *n)
 {
 	backup_hourly_start(n->host);
+	recovery_job_start(n->host);
 }
 
 static void stop_jobs(struct node *n)

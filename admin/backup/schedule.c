@@ -1,6 +1,7 @@
 #include "admin/backup/schedule.h"
 
 #include "admin/backup/holders.h"
+#include "admin/backup/saved_server.h"
 #include "admin/backup/state.h"
 #include "admin/unattended.h"
 #include "lib/base/backoff.h"
@@ -21,6 +22,7 @@ struct backup_hourly {
 	struct node_host *host;
 	struct periodic *job;
 	bool has_looked;
+	bool is_unsaved;    /* the last attempt to save this server has failed, which is logged once */
 	int64_t told_s;     /* time of the last heartbeat */
 	int64_t retry_s;    /* delay after the next failure */
 	int64_t ran_s;      /* time of this node's last run */
@@ -135,6 +137,18 @@ static void run(struct backup_hourly *h, const struct backups *b)
 	backups_clear_heartbeat(h->host);
 }
 
+/* Another server may make the backups, so each saves itself whenever it has changed. */
+static void save_server(struct backup_hourly *h, const struct backups *b)
+{
+	struct failure why;
+	const enum fail f = saved_servers_update(h->host, &b->mail, &why);
+
+	if (f != FAIL_NONE && !h->is_unsaved && !periodic_is_stopping(h->job))
+		log_say(LOG_WARN, "backup-lacks-server", "error", why.text, "meaning",
+			"until a retry works, backups lack this server's present key and configuration", NULL);
+	h->is_unsaved = f != FAIL_NONE;
+}
+
 static void look(void *ctx)
 {
 	struct backup_hourly *h = ctx;
@@ -149,6 +163,7 @@ static void look(void *ctx)
 		return;
 	if (backups_read(h->host, &b, &why) != FAIL_NONE)
 		return; /* not set up, or this node does not hold the settings */
+	save_server(h, &b);
 	if (is_due(h, &b))
 		run(h, &b);
 	backups_finish(&b);

@@ -10,6 +10,7 @@
 
 #include "admin/backup/holders.h"
 #include "admin/backup/omit_transient.h"
+#include "admin/backup/saved_server.h"
 #include "admin/health/monitor.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
@@ -21,7 +22,6 @@
 
 #include "lib/base/banned.h"
 
-#define TABLE   VIEW(".backup")
 #define TARGET  VIEW("target")
 #define LAST    VIEW("last")
 #define WORK    VIEW("work")
@@ -124,7 +124,7 @@ enum fail backups_read(struct node_host *host, struct backups *out, struct failu
 {
 	const struct record *target;
 	struct table_records all = { 0 };
-	enum fail f = cluster_table_read(host, TABLE, &all, why);
+	enum fail f = cluster_table_read(host, BACKUP_TABLE, &all, why);
 
 	*out = (struct backups){ .place.scratch = host->data };
 	arena_init(&out->arena);
@@ -137,6 +137,7 @@ enum fail backups_read(struct node_host *host, struct backups *out, struct failu
 	if (f == FAIL_NONE) {
 		read_moment(cluster_table_find(&all, LAST), &out->arena, &out->good, &out->by);
 		read_moment(cluster_table_find(&all, WORK), &out->arena, &out->worked, &out->worker);
+		out->is_self_saved = saved_server_is_in(&all, identity_id(host->identity));
 		drop_future(out, clock_unix_s(host->clock));
 	}
 	table_records_finish(&all);
@@ -156,7 +157,7 @@ void backups_finish(struct backups *b)
 
 static enum fail drop(struct node_host *host, struct view name, struct failure *why)
 {
-	enum fail f = cluster_table_change(host, TABLE, name, VIEW_NONE, why);
+	enum fail f = cluster_table_change(host, BACKUP_TABLE, name, VIEW_NONE, why);
 
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
@@ -165,7 +166,7 @@ static enum fail drop(struct node_host *host, struct view name, struct failure *
 static enum fail drop_addresses(struct node_host *host, struct buf *edits, struct failure *why)
 {
 	struct table_records all = { 0 };
-	enum fail f = cluster_table_read(host, TABLE, &all, why);
+	enum fail f = cluster_table_read(host, BACKUP_TABLE, &all, why);
 	const struct record *target = cluster_table_find(&all, TARGET);
 
 	for (size_t i = 1; target && i < target->n; i++)
@@ -228,7 +229,7 @@ enum fail backups_write(struct node_host *host, const struct backups *b, struct 
 	age_put_secret(&b->lists, &text);
 	table_put_edit(&edits, '+', "lists", buf_view(&text));
 	if (f == FAIL_NONE)
-		f = cluster_table_change(host, TABLE, TARGET, buf_view(&edits), why);
+		f = cluster_table_change(host, BACKUP_TABLE, TARGET, buf_view(&edits), why);
 	explicit_bzero(text.at, text.room);
 	explicit_bzero(edits.at, edits.room);
 	buf_finish(&text);
@@ -244,7 +245,7 @@ enum fail backups_write_secret(struct node_host *host, const struct backups *b, 
 	buf_init(&edits, RECORD_LEN_MAX);
 	put_secret(&edits, b->place.secret);
 	put_append_only(&edits, b);
-	f = cluster_table_change(host, TABLE, TARGET, buf_view(&edits), why);
+	f = cluster_table_change(host, BACKUP_TABLE, TARGET, buf_view(&edits), why);
 	explicit_bzero(edits.at, edits.room);
 	buf_finish(&edits);
 	return f;
@@ -260,7 +261,7 @@ static enum fail note_moment(struct node_host *host, struct view name, int64_t a
 	buf_init(&edits, RECORD_LEN_MAX);
 	table_put_edit(&edits, '+', "at", view_str(text));
 	table_put_edit(&edits, '+', "node", view_str(node_hex(identity_id(host->identity)).s));
-	f = cluster_table_change(host, TABLE, name, buf_view(&edits), why);
+	f = cluster_table_change(host, BACKUP_TABLE, name, buf_view(&edits), why);
 	buf_finish(&edits);
 	return f;
 }
@@ -353,6 +354,16 @@ static bool places_users(struct node_host *h)
 	return is_used;
 }
 
+/* The mail matters more, so a failure does not end the run. */
+static void include_servers(struct command_ctx *ctx, const struct backup *b)
+{
+	struct failure why;
+
+	if (saved_servers_update(ctx->host, &b->mail, &why) != FAIL_NONE ||
+	    saved_servers_list(ctx->host, &why) != FAIL_NONE)
+		command_err(ctx, "note: this backup may lack the servers' keys and configuration: %s\n", why.text);
+}
+
 enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_result *out, struct failure *why)
 {
 	int folder = -1;
@@ -360,6 +371,8 @@ enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_r
 
 	(void)setpriority(PRIO_PROCESS, 0, NICE); /* on Linux, affects only this thread */
 	f = wait_for_turn(ctx, b, &folder, why);
+	if (f == FAIL_NONE)
+		include_servers(ctx, b);
 	if (f == FAIL_NONE)
 		f = places_users(ctx->host) ? backup_run_on_holders(ctx, b, out, why) : backup_run(b, NULL, out, why);
 	if (folder >= 0)

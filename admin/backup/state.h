@@ -8,6 +8,7 @@
 #include "admin/command_table.h"
 #include "backup/backup.h"
 
+#define BACKUP_TABLE   VIEW(".backup")
 #define BACKUPS_LATE_S (3 * 3600) /* ours: two runs have failed, and the third is late */
 
 struct backups {
@@ -20,6 +21,7 @@ struct backups {
 	struct view by;             /* the node that made that run: 16 digits of its id */
 	int64_t worked;             /* last heartbeat of a running backup; 0: none is running */
 	struct view worker;         /* the node that sent the heartbeat */
+	bool is_self_saved;         /* this node has saved its key and configuration (saved_server.h) */
 };
 
 /* Reads the settings.  FAIL_NOTFOUND: no target is configured; the error says how to set one up.  FAIL_REFUSED: this

@@ -1,9 +1,33 @@
 /* admin/health/backup.c - health checks of the backups. */
+#include "admin/backup/recovery.h"
 #include "admin/backup/state.h"
 #include "admin/health/checks.h"
 #include "admin/health/monitor.h"
 
 #include "lib/base/banned.h"
+
+#define SAVING_MS 60000 /* after its start, a server has long saved itself; ours */
+
+static void check_saved(struct health *h, const struct backups *b)
+{
+	if (b->good > 0 && !b->is_self_saved && !h->policy.is_thin && h->status.uptime_ms > SAVING_MS)
+		health_fix(h,
+			   health_report(h, HEALTH_BACKUP_FAILED, view_str(h->host->name),
+					 "the backups lack the key and configuration of this server"),
+			   "remove the cause; %sbackup-lacks-server", progname_log());
+}
+
+static void check_recovery(struct health *h)
+{
+	json_t *recovery = recovery_read(h->host->data);
+
+	if (recovery)
+		health_fix(h,
+			   health_report(h, HEALTH_RECOVERY_UNFINISHED, VIEW_NONE,
+					 "this server was recovered from a backup, and the recovery is not finished"),
+			   "see what remains: %s recovery status", called());
+	json_decref(recovery);
+}
 
 static void check_runs(struct health *h, const struct backups *b)
 {
@@ -12,6 +36,7 @@ static void check_runs(struct health *h, const struct backups *b)
 	struct health_finding *f;
 	struct failure late;
 
+	check_saved(h, b);
 	if (b->good > 0 && !b->is_age_unknown)
 		h->backup_age_s = h->now_s > b->good ? h->now_s - b->good : 0;
 	late.class = backups_check_age(h->host, b, &late);
@@ -43,6 +68,7 @@ void health_check_backups(struct health *h)
 	enum fail f = backups_read(h->host, &b, &why);
 
 	h->backup_age_s = -1;
+	check_recovery(h);
 	if (f == FAIL_NONE)
 		check_runs(h, &b);
 	else if (f == FAIL_NOTFOUND)

@@ -142,6 +142,7 @@ static const struct {
 	[HEALTH_BACKUP_FAILED] = { "backup-failed", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_BACKUP_LATE] = { "backup-late", HEALTH_ERROR, HEALTH_OF_CLUSTER },
 	[HEALTH_BACKUP_UNPRUNED] = { "backup-unpruned", HEALTH_ADVICE, HEALTH_OF_NODE },
+	[HEALTH_RECOVERY_UNFINISHED] = { "recovery-unfinished", HEALTH_ADVICE, HEALTH_OF_NODE },
 };
 
 /* These need the directory of domains, users and nodes. */

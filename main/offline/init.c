@@ -48,6 +48,12 @@ static enum fail make_folders(const char *path, bool itself, mode_t mode, struct
 	return FAIL_NONE;
 }
 
+enum fail init_make_parents(const char *path, struct failure *why)
+{
+	(void)umask(USUAL_UMASK);
+	return make_folders(path, false, 0755, why);
+}
+
 /* Configuration. --------------------------------------------------------------------------------------------------- */
 
 /* True if the file is below a directory named etc, as /etc/posthorn/posthorn.conf is. */
@@ -66,6 +72,31 @@ static bool is_in_etc(const char *path)
 	return found;
 }
 
+bool init_has_web_pages(const struct conf *conf)
+{
+	unsigned n_https, n_http;
+
+	(void)conf_listeners(conf, LISTEN_HTTPS, &n_https);
+	(void)conf_listeners(conf, LISTEN_HTTP, &n_http);
+	return n_https + n_http > 0;
+}
+
+static void put_escaped(struct buf *b, struct view text)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.at[i] == '"' || text.at[i] == '\\' || text.at[i] == '$')
+			buf_putc(b, '\\');
+		buf_putc(b, text.at[i]);
+	}
+}
+
+void init_put_quoted(struct buf *b, struct view text)
+{
+	buf_putc(b, '"');
+	put_escaped(b, text);
+	buf_putc(b, '"');
+}
+
 /* Appends the `data` setting: for south.conf, the directory south-data beside it. */
 static void put_data(struct buf *b, const char *path)
 {
@@ -75,11 +106,7 @@ static void put_data(struct buf *b, const char *path)
 	if (name.len > 5 && view_equal(view_from(name, name.len - 5), VIEW(".conf")))
 		name.len -= 5;
 	buf_puts(b, "data = \"");
-	for (size_t i = 0; i < name.len; i++) {
-		if (name.at[i] == '"' || name.at[i] == '\\' || name.at[i] == '$')
-			buf_putc(b, '\\');
-		buf_putc(b, name.at[i]);
-	}
+	put_escaped(b, name);
 	buf_puts(b, "-data\"");
 }
 
@@ -116,8 +143,7 @@ enum fail init_write_conf(const char *path, const struct init_conf *c, struct fa
 
 	if (!domain_is_valid(view_str(name)) || !view_is_ascii(view_str(name)))
 		return fail_with(why, FAIL_REFUSED, "'%s' is not a host name, such as mail.example.org", name);
-	(void)umask(USUAL_UMASK);
-	f = make_folders(path, false, 0755, why);
+	f = init_make_parents(path, why);
 	if (f != FAIL_NONE)
 		return f;
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
@@ -294,7 +320,7 @@ enum fail init_all(const char *conf_path, const char *name, struct conf **conf, 
 }
 
 /* Retries while another command briefly holds the store, as when a starting container is asked for its status. */
-static enum fail init_when_free(const char *conf_path, struct failure *why)
+static enum fail init_when_free(void *conf_path, struct failure *why)
 {
 	struct clock *clock = clock_system();
 	int64_t end_ms = clock->steady_ms(clock) + STORE_HELD_MS;
@@ -310,7 +336,7 @@ static enum fail init_when_free(const char *conf_path, struct failure *why)
 	}
 }
 
-enum fail init_apart(const char *conf_path, struct failure *why)
+enum fail init_in_child(enum fail (*work)(void *ctx, struct failure *why), void *ctx, struct failure *why)
 {
 	struct failure said = { .class = FAIL_NONE };
 	int ends[2];
@@ -319,9 +345,10 @@ enum fail init_apart(const char *conf_path, struct failure *why)
 
 	if (pipe(ends) < 0)
 		return fail_errno(why, errno, "cannot create a pipe");
+	(void)fflush(stdout); /* or the child would repeat it */
 	child = fork();
 	if (child == 0) {
-		said.class = init_when_free(conf_path, &said);
+		said.class = work(ctx, &said);
 		n = write(ends[1], &said, sizeof(said)); /* below PIPE_BUF, so atomic */
 		_exit(n == (ssize_t)sizeof(said) ? 0 : 1);
 	}
@@ -333,4 +360,9 @@ enum fail init_apart(const char *conf_path, struct failure *why)
 	if (n != (ssize_t)sizeof(said))
 		return fail_with(why, FAIL_LATER, "the process that creates the data directory was interrupted");
 	return said.class == FAIL_NONE ? FAIL_NONE : fail_with(why, said.class, "%s", said.text);
+}
+
+enum fail init_apart(const char *conf_path, struct failure *why)
+{
+	return init_in_child(init_when_free, (void *)conf_path, why);
 }

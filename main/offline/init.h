@@ -4,6 +4,8 @@
 
 #include "conf/conf.h"
 
+#define RUNTIME_FOLDER "/run/posthorn" /* for sockets; contrib/posthorn.service has it created */
+
 /* What a new configuration file says. */
 struct init_conf {
 	const char *name;  /* of the host */
@@ -28,6 +30,16 @@ FAIL_CHECK enum fail init_all(const char *conf_path, const char *name, struct co
 /* The same in a process of its own, so that this one stays who it is; waits for a command that has the store.  Call it
  * while there is only one thread. */
 FAIL_CHECK enum fail init_apart(const char *conf_path, struct failure *why);
+
+/* Runs `work` in a process of its own, which may become another user, and returns its result.  The same condition. */
+FAIL_CHECK enum fail init_in_child(enum fail (*work)(void *ctx, struct failure *why), void *ctx, struct failure *why);
+
+/* Creates the directories above `path`, as `mkdir -p` does. */
+FAIL_CHECK enum fail init_make_parents(const char *path, struct failure *why);
+/* Appends a value for the configuration file, in quotes. */
+void init_put_quoted(struct buf *b, struct view text);
+/* True if the node serves webmail and the console, if only to a proxy. */
+bool init_has_web_pages(const struct conf *conf);
 
 /* True if the directory exists but is unused, such as a newly mounted disk or a home directory created by adduser(8). */
 bool init_data_is_empty(const char *path);

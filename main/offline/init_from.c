@@ -5,13 +5,15 @@
  *      assigned after the backup.  In accounts that do not assign UIDs by lane yet, it skips far ahead.
  * (I3) Queued mail may have been sent since the backup.  The data directory counts as a copy (place.h), so the mail is
  *      held.
- * (I4) Two sites must not prune each other's backups, so the new site has no backup target.
+ * (I4) Two sites must not prune each other's backups, so the new site has no backup target.  Nor does it keep
+ *      what the old servers have saved of themselves (admin/backup/saved_server.h).
  * (I5) The old site may still be running, so the new one changes no DNS record before `dns publish`. */
 #include "main/offline/init_from.h"
 
 #include <unistd.h>
 
 #include "admin/backup/checkout.h"
+#include "admin/backup/saved_server.h"
 #include "backup/fetch.h"
 #include "lib/base/progname.h"
 #include "mailbox/op.h"
@@ -44,7 +46,7 @@ static void note_ref(void *ctx, const char *name, const struct oid *id)
 	*(bool *)ctx = true;
 }
 
-static enum fail check_unused(const struct conf *conf, struct failure *why)
+enum fail init_from_check_unused(const struct conf *conf, struct failure *why)
 {
 	struct node_host *host;
 	bool used = false;
@@ -232,7 +234,23 @@ static enum fail apply_op(struct founding *s, struct source *source, struct op *
 
 static enum fail drop_record(struct founding *s, struct source *source, struct view name, struct failure *why)
 {
-	return apply_op(s, source, op_create_record(VIEW(".backup"), name, VIEW_NONE), why);
+	return apply_op(s, source, op_create_record(BACKUP_TABLE, name, VIEW_NONE), why);
+}
+
+static enum fail drop_saved_servers(struct founding *s, struct source *source, struct failure *why)
+{
+	struct table_records all = { 0 };
+	struct home *home = NULL;
+	enum fail f = home_load_user(source, CLUSTER_HOME, &home, why);
+
+	if (home)
+		f = home_read_table(home, source, BACKUP_TABLE, &all, why);
+	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++)
+		if (saved_server_is_record(all.at[i]->name))
+			f = drop_record(s, source, all.at[i]->name, why);
+	table_records_finish(&all);
+	home_unref(&home);
+	return f;
 }
 
 static enum fail pause_dns_updates(struct founding *s, struct source *source, struct failure *why)
@@ -273,46 +291,57 @@ static enum fail count(struct founding *s, struct source *source, struct view us
 	return f;
 }
 
-static enum fail found(struct founding *s, struct init_from_result *out, struct failure *why)
+static enum fail found(struct founding *s, struct source *source, struct failure *why)
+{
+	enum fail f = cluster_take_over(s->host, &s->directory, why); /* (I2) */
+
+	if (f == FAIL_NONE)
+		f = pause_dns_updates(s, source, why);
+	if (f == FAIL_NONE)
+		f = each_home(s, source, skip_given, why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, source, VIEW("target"), why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, source, VIEW("last"), why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, source, VIEW("work"), why);
+	if (f == FAIL_NONE)
+		f = drop_saved_servers(s, source, why);
+	if (f == FAIL_NONE)
+		f = place_renew(s->conf->data, why); /* (I3) */
+	if (f == FAIL_NONE)
+		stopped_migrate(s->host, &s->directory);
+	return f;
+}
+
+enum restored_as { AS_NEW_CLUSTER, AS_COPY };
+
+static enum fail take_store(struct founding *s, enum restored_as as, struct init_from_result *out, struct failure *why)
 {
 	struct source source;
 	enum fail f = s->host->damage ? fail_with(why, s->host->damage->class, "%s", s->host->damage->text) : FAIL_NONE;
 
 	source_blocking(&source, s->host->store);
+	if (f == FAIL_NONE && as == AS_NEW_CLUSTER)
+		f = found(s, &source, why);
 	if (f == FAIL_NONE)
-		f = cluster_take_over(s->host, &s->directory, why); /* (I2) */
-	if (f == FAIL_NONE)
-		f = pause_dns_updates(s, &source, why);
-	if (f == FAIL_NONE)
-		f = each_home(s, &source, skip_given, why);
-	if (f == FAIL_NONE)
-		f = drop_record(s, &source, VIEW("target"), why);
-	if (f == FAIL_NONE)
-		f = drop_record(s, &source, VIEW("last"), why);
-	if (f == FAIL_NONE)
-		f = drop_record(s, &source, VIEW("work"), why);
-	if (f == FAIL_NONE)
-		f = place_renew(s->conf->data, why); /* (I3) */
-	if (f == FAIL_NONE) {
-		stopped_migrate(s->host, &s->directory);
 		f = each_home(s, &source, count, why);
-	}
 	out->users = directory_count(s->directory, DIRECTORY_USERS);
 	out->messages = s->messages;
 	return f;
 }
 
-enum fail init_from_backup(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
-			   struct failure *why)
+static enum fail restore(const struct conf *conf, const struct init_from *from, enum restored_as as,
+			 struct init_from_result *out, struct failure *why)
 {
 	struct founding s = { .conf = conf };
-	enum fail f = check_unused(conf, why);
+	enum fail f = migrate_expect_old_data(conf->data, why);
 
 	*out = (struct init_from_result){ 0 };
 	if (f == FAIL_NONE)
-		f = migrate_expect_old_data(conf->data, why);
-	if (f == FAIL_NONE)
 		f = fetch(&s, from, &out->time, why);
+	if (f == FAIL_NONE && as == AS_COPY)
+		f = place_forget(conf->data, why);
 	if (f == FAIL_NONE)
 		f = stopped_open(conf, &s.host, why);
 	if (f == FAIL_NONE && s.trusted_key)
@@ -321,9 +350,23 @@ enum fail init_from_backup(const struct conf *conf, const struct init_from *from
 	if (f != FAIL_NONE)
 		return f;
 	s.directory = s.host->directory(s.host);
-	f = found(&s, out, why);
+	f = take_store(&s, as, out, why);
 	directory_unref(&s.directory);
 	stopped_close(&s.host);
 	let_mail_be_old(out->time);
 	return f;
+}
+
+enum fail init_from_backup(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
+			   struct failure *why)
+{
+	const enum fail f = init_from_check_unused(conf, why);
+
+	return f == FAIL_NONE ? restore(conf, from, AS_NEW_CLUSTER, out, why) : f;
+}
+
+enum fail init_from_copy(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
+			 struct failure *why)
+{
+	return restore(conf, from, AS_COPY, out, why);
 }

@@ -27,4 +27,10 @@ struct init_from_result {
 enum fail init_from_backup(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
 			   struct failure *why);
 
+/* Two steps for recover.h.  The first is that check of init_from_backup. */
+enum fail init_from_check_unused(const struct conf *conf, struct failure *why);
+/* Fills the store with the backup as it is, and marks the data directory as a copy (replicate/cluster/place.h). */
+enum fail init_from_copy(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
+			 struct failure *why);
+
 #endif

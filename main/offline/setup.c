@@ -40,8 +40,9 @@ struct machine {
 
 /* Output. ---------------------------------------------------------------------------------------------------------- */
 
-static void tell(const char *state, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void tell(const char *state, const char *fmt, ...)
+#define tell setup_tell
+
+void setup_tell(const char *state, const char *fmt, ...)
 {
 	va_list args;
 
@@ -84,19 +85,10 @@ static void tell_words(struct machine *m, const char *what, const struct buf *sa
 
 /* Running posthorn commands. --------------------------------------------------------------------------------------- */
 
-#define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
-
 /* Returns a command's --json output, or NULL. */
 static json_t *ask(const struct machine *m, const char *const *words)
 {
-	struct buf said;
-	json_t *out;
-
-	buf_init(&said, SAID_MAX);
-	(void)subprocess_run_command(m->order->conf_path, words, &said);
-	out = json_loadb((const char *)said.at, said.len, JSON_DISABLE_EOF_CHECK, NULL);
-	buf_finish(&said);
-	return out;
+	return subprocess_ask(m->order->conf_path, words);
 }
 
 /* True if the command lists an entry whose `key` equals `text`. */
@@ -670,10 +662,14 @@ int machine_set_up(const struct machine_order *o)
 	struct failure why;
 
 	arena_init(&m.arena);
-	if (read_user(&m, &why) == FAIL_NONE)
-		set_up(&m);
-	else
+	if ((o->only_starts ? conf_load(o->conf_path, &m.conf, &why) : read_user(&m, &why)) != FAIL_NONE) {
 		tell_failure(&m, why.text);
+	} else if (o->only_starts) {
+		m.runs = is_running(&m);
+		start(&m);
+	} else {
+		set_up(&m);
+	}
 	conf_unref(&m.conf);
 	arena_finish(&m.arena);
 	return m.failed ? COMMAND_FAILED : COMMAND_DONE;

@@ -263,8 +263,10 @@ enum fail stopped_open(const struct conf *conf, struct node_host **out, struct f
 	struct objstore *store;
 	struct identity *identity;
 	struct stopped *s;
-	enum fail f = disk_open_folder(conf->data, &options.disk, why);
+	enum fail f = place_check_complete(conf->data, why);
 
+	if (f == FAIL_NONE)
+		f = disk_open_folder(conf->data, &options.disk, why);
 	if (f == FAIL_NONE)
 		f = objstore_open(&options, &store, why);
 	if (f != FAIL_NONE)

@@ -8,6 +8,7 @@
 #include "lib/base/banned.h"
 
 #define NOT_STARTED 127 /* as in a shell */
+#define ANSWER_MAX  ((size_t)4 << 20) /* bytes of JSON */
 
 static void read_all(int fd, struct buf *out)
 {
@@ -63,4 +64,16 @@ int subprocess_run_command(const char *conf_path, const char *const *words, stru
 		argv[n++] = *words;
 	}
 	return subprocess_run(argv, said);
+}
+
+json_t *subprocess_ask(const char *conf_path, const char *const *words)
+{
+	struct buf said;
+	json_t *out;
+
+	buf_init(&said, ANSWER_MAX);
+	(void)subprocess_run_command(conf_path, words, &said);
+	out = json_loadb((const char *)said.at, said.len, JSON_DISABLE_EOF_CHECK, NULL);
+	buf_finish(&said);
+	return out;
 }

@@ -2,7 +2,11 @@
 #ifndef MAIN_OFFLINE_SUBPROCESS_H
 #define MAIN_OFFLINE_SUBPROCESS_H
 
+#include <jansson.h>
+
 #include "lib/base/buf.h"
+
+#define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
 /* Runs argv[0], searched for in PATH, with our standard input.  Returns its exit code, or 127 if it could not be
  * started or was killed.  `said` captures its standard output and error; if NULL, it inherits ours.  Blocks. */
@@ -12,5 +16,7 @@ int subprocess_run(const char *const *argv, struct buf *said);
 
 /* The same for `posthorn -c CONF words…`; `words` ends with NULL. */
 int subprocess_run_command(const char *conf_path, const char *const *words, struct buf *said);
+/* Runs a command with --json among its `words`, and returns its output; NULL if that is no JSON. */
+json_t *subprocess_ask(const char *conf_path, const char *const *words);
 
 #endif

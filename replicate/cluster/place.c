@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
+#include "lib/base/progname.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"
@@ -14,6 +15,7 @@
 #define PLACE_MAX 128u /* octets */
 #define FORGOTTEN "none\n"
 #define RENEWED   "renewed\n"
+#define UNFILLED  "incomplete\n"
 
 /* The key is written once: in a copy it is another file, with another i-node.  An image of the whole disk looks like the
  * original; that one is told by a peer (links.c).  The change time behind the i-node is for programs of before, who compare it
@@ -120,4 +122,22 @@ enum fail place_is_renewed(const char *data, bool *out, struct failure *why)
 enum fail place_is_forgotten(const char *data, bool *out, struct failure *why)
 {
 	return place_says(data, VIEW(FORGOTTEN), out, why);
+}
+
+enum fail place_mark_incomplete(const char *data, struct failure *why)
+{
+	return datafile_replace(data, PLACE, VIEW(UNFILLED), why);
+}
+
+/* A file that cannot be read is reported by whoever needs it next. */
+enum fail place_check_complete(const char *data, struct failure *why)
+{
+	bool is_incomplete;
+
+	if (place_says(data, VIEW(UNFILLED), &is_incomplete, NULL) != FAIL_NONE || !is_incomplete)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED,
+			 "a recovery into %s is still running, or was interrupted; to give it up, empty that "
+			 "directory; to repeat it: %s setup --recover TARGET",
+			 data, called());
 }

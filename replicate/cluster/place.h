@@ -27,4 +27,9 @@ FAIL_CHECK enum fail place_is_renewed(const char *data, bool *out, struct failur
  * it is no copy before it starts again. */
 FAIL_CHECK enum fail place_is_forgotten(const char *data, bool *out, struct failure *why);
 
+/* Marks a data directory that a recovery is about to fill, until place_forget. */
+FAIL_CHECK enum fail place_mark_incomplete(const char *data, struct failure *why);
+/* FAIL_REFUSED: it has that mark, so its store must not be opened. */
+FAIL_CHECK enum fail place_check_complete(const char *data, struct failure *why);
+
 #endif
