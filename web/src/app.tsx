@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
-import { areas, searchPage } from './areas.tsx';
+import { areas, otherPages } from './areas.tsx';
 import { ConsoleFrame } from './console_frame.tsx';
 import { rich, t } from './i18n.ts';
 import type { Me } from './node.ts';
@@ -78,7 +78,7 @@ function Console({ person }: { person: Me }): JSX.Element | null {
   const [asked, ...rest] = usePath();
   const first = asked || start;
   const all = areas();
-  const page = [...all.flatMap(({ pages }) => pages), searchPage()].find(({ route }) => route === first) ?? all[0].pages[0];
+  const page = [...all.flatMap(({ pages }) => pages), ...otherPages()].find(({ route }) => route === first) ?? all[0].pages[0];
   const { route, help, component: Shown } = page;
   const area = all.find(({ pages }) => pages.includes(page));
   const tabs = area?.pages.map((tab) => ({ href: pageUrl(tab.route), label: tab.label, isCurrent: tab === page })) ?? [];

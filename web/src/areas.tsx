@@ -11,6 +11,7 @@ import { Bans } from './pages/bans.tsx';
 import { CertificatePage } from './pages/certificate.tsx';
 import { Checks, Cluster } from './pages/cluster.tsx';
 import { SiteMove } from './pages/cluster_move.tsx';
+import { Recovery } from './pages/cluster_recover.tsx';
 import { Devices } from './pages/devices.tsx';
 import { Domains } from './pages/domains.tsx';
 import { Groups } from './pages/groups.tsx';
@@ -90,9 +91,12 @@ export function areas(): [Area, ...Area[]] {
   ];
 }
 
-/* The results of the search box, which belong to no area. */
-export function searchPage(): ConsolePage {
-  return page('search', t('Search'), SearchPage, 'console.html');
+/* The pages that belong to no area: the results of the search box, and a task that a health check leads to. */
+export function otherPages(): ConsolePage[] {
+  return [
+    page('search', t('Search'), SearchPage, 'console.html'),
+    page('recovery', t('Finish the recovery'), Recovery, 'backup.html#disaster-recovery'),
+  ];
 }
 
 function SearchPage({ rest: [text = ''] }: PageProps): JSX.Element {

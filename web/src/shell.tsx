@@ -80,12 +80,13 @@ function App({ inside: Inside }: { inside: Inside }): JSX.Element {
   );
 }
 
-/* Logs in with a link from `posthorn login-link`.  The one-time token is removed from the URL first. */
+/* Logs in with a link from `posthorn login-link`.  The one-time token is removed from the URL first.  After
+ * `&page=` comes the page to open. */
 async function loginByLink(): Promise<void> {
-  const link = location.hash.match(/^#link=(.+)$/)?.[1];
+  const [, link, page] = location.hash.match(/^#link=(.+?)(?:&page=(\w+))?$/) ?? [];
 
   if (!link) return;
-  history.replaceState(null, '', location.pathname);
+  history.replaceState(null, '', location.pathname + (page ? `#${page}` : ''));
   linkError.set('');
   await login({ link }).catch((error) => linkError.set(messageOf(error)));
 }

@@ -14,7 +14,7 @@ import type { Finding, Status } from './types.ts';
 const ICONS = { error: CircleAlert, warning: TriangleAlert, advice: Info };
 
 /* The checks of DNS end with a list such as "MX example.org is missing, A mail.example.org is wrong". */
-export function problemText({ problem, name }: Finding): string {
+export function problemText({ problem, name }: Pick<Finding, 'problem' | 'name'>): string {
   return nodePhrase(withoutCommands(problem), name).replace(ENGLISH, (whole, list: string) =>
     /^([A-Z]+ \S+ is (missing|wrong)(, |$))+$/.test(list)
       ? list.replaceAll('is missing', `(${t('missing')})`).replaceAll('is wrong', `(${t('differs')})`)

@@ -104,6 +104,10 @@ function storageFixes(): Row[] {
       },
     ],
     [
+      ['recovery-unfinished'],
+      { path: ['recovery'], label: t('Finish the recovery'), advice: t('See which steps remain.') },
+    ],
+    [
       ['account-missing'],
       {
         path: ['backups'],
