@@ -1,5 +1,6 @@
 uses = ['lib/base', 'lib/confine']
-public = ['accept.h', 'address_guard.h', 'deflated.h', 'dial.h', 'dns.h', 'fetch.h', 'host_port.h', 'listen.h', 'port_forwarder.h',
+public = ['accept.h', 'address_guard.h', 'deflated.h', 'dial.h', 'dns.h', 'dns_local.h', 'fetch.h', 'host_port.h', 'listen.h',
+  'port_forwarder.h',
   'own_address.h', 'network_watch.h', 'port_holder.h', 'port_probe.h', 'proxy_protocol.h', 'stream.h', 'tls.h', 'tls_demand.h', 'tls_state.h']
 
 net = static_library('net',
@@ -10,6 +11,7 @@ net = static_library('net',
   'deflated.c',
   'dial.c',
   'dns.c',
+  'dns_local.c',
   'dns_record.c',
   'dns_route.c',
   'fetch.c',
