@@ -3,6 +3,7 @@
 #include "admin/command_table.h"
 #include "admin/commands/node/disk_encryption.h"
 #include "admin/health/health.h"
+#include "admin/health/office_name.h"
 #include "lib/base/units.h"
 #include "lib/base/version.h"
 #include "lib/confine/confine.h"
@@ -307,6 +308,7 @@ static int run_status(struct command_ctx *ctx, const struct command_args *args)
 
 	if (ctx->host->hurry_index) /* scripts repeat this command until all mail is indexed */
 		ctx->host->hurry_index(ctx->host);
+	office_name_recheck(ctx->host);
 	health_gather(ctx->host, command_cancel(ctx), HEALTH_ON_DEMAND, &h);
 	count_coming(&h, &coming);
 	if (args->given[OPTION_JSON]) {
@@ -319,10 +321,12 @@ static int run_status(struct command_ctx *ctx, const struct command_args *args)
 		(void)json_object_set_new(json, "lacking", json_lacking(&h));
 		(void)json_object_set_new(json, "certificate", json_certificate(ctx->host));
 		(void)json_object_set_new(json, "confinement", h.status.running ? json_confinement(ctx->host) : json_null());
+		(void)json_object_set_new(json, "router_entries", office_name_entries(&h));
 		(void)json_object_set_new(json, "health", health_json(&h));
 		(void)command_json(ctx, json);
 	} else {
 		text_status(ctx, &h.status, &h.store, &coming);
+		office_name_print(ctx, &h);
 		if (args->given[OPTION_VERBOSE])
 			text_internals(ctx, &h.status, &h.store);
 		health_print(ctx, &h);

@@ -26,6 +26,7 @@ bool health_may_use_relay(struct node_host *host);
 void health_check_service(struct health *h); /* node.c */
 void health_check_node(struct health *h);
 void health_check_certificate(struct health *h); /* certificate.c */
+void health_check_office_name(struct health *h); /* office_name.c */
 void health_check_bucket(struct health *h);      /* bucket.c */
 void health_check_setup(struct health *h);       /* setup.c */
 void health_check_directory(struct health *h);   /* directory.c */

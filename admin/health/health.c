@@ -82,6 +82,7 @@ static const struct {
 	[HEALTH_NO_USER] = { "no-user", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_NO_SUBMISSION] = { "no-submission", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_NO_CLIENT_HOST] = { "no-client-host", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
+	[HEALTH_OFFICE_NAME] = { "office-name", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_RETENTION_SHORT] = { "retention-short", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_SETTING_SKIPPED] = { "setting-skipped", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_POSTMASTER] = { "postmaster", HEALTH_WARNING, HEALTH_OF_CLUSTER },
@@ -347,6 +348,7 @@ void health_gather(struct node_host *host, struct cancel cancel, enum health_dep
 		health_check_bucket(out);
 		health_check_ldap(out);
 		health_check_certificate(out);
+		health_check_office_name(out);
 		check_ignored_names(out);
 		for (size_t i = 0; i < sizeof(directory_checks) / sizeof(directory_checks[0]) && !host->damage; i++)
 			directory_checks[i](out);

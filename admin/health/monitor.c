@@ -9,6 +9,7 @@
 #include "admin/health/dns.h"
 #include "admin/health/events.h"
 #include "admin/health/mail.h"
+#include "admin/health/office_name.h"
 #include "admin/health/queue.h"
 #include "admin/health/reports.h"
 #include "conf/host.h"
@@ -42,6 +43,7 @@ struct health_monitor {
 	struct periodic *job;
 	struct dns_watch *dns;
 	struct dns_upkeep *dns_upkeep;
+	struct office_watch *office;
 	struct health_queue_cache *queue;
 	struct health_reports_cache *reports;
 	struct health_directory_cache *directory;
@@ -113,6 +115,7 @@ static void publish_report(const struct health *h, bool mails)
 	char *text;
 
 	add_https_port(h->policy.conf, report);
+	office_name_add_to_report(h, report);
 	for (unsigned i = 0; i < h->policy.n_limits; i++)
 		(void)json_array_append_new(limits, json_make_text(view_str(h->policy.limits[i].value)));
 	for (const struct health_finding *f = h->at; f < h->at + h->n; f++) {
@@ -159,6 +162,7 @@ void health_monitor_create(struct node_host *host)
 	m->reports = health_reports_cache_create();
 	m->directory = health_directory_cache_create();
 	m->dns = dns_watch_start(host);
+	m->office = office_watch_start(host);
 	m->webhooks = webhook_events_create(host);
 	host->health = m;
 	webhook_events_start(m->webhooks); /* first, so that it stops last */
@@ -180,6 +184,7 @@ void health_monitor_destroy(struct health_monitor **at)
 	*at = NULL;
 	dns_watch_destroy(&m->dns);
 	site_move_job_destroy(&m->site_move);
+	office_watch_destroy(&m->office);
 	audit_writer_destroy(&m->audit);
 	webhook_events_destroy(&m->webhooks);
 	dns_upkeep_destroy(&m->dns_upkeep);
@@ -199,6 +204,11 @@ struct dns_watch *health_monitor_dns(struct health_monitor *m)
 struct dns_upkeep *health_monitor_dns_upkeep(struct health_monitor *m)
 {
 	return m->dns_upkeep;
+}
+
+struct office_watch *health_monitor_office(struct health_monitor *m)
+{
+	return m->office;
 }
 
 struct health_queue_cache *health_monitor_queue(struct health_monitor *m)

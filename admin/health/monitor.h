@@ -14,6 +14,7 @@ struct health_directory_cache;
 struct health_queue_cache;
 struct home;
 struct site_move_job;
+struct office_watch;
 struct webhook_events;
 struct health_reports_cache;
 
@@ -27,6 +28,7 @@ void health_monitor_destroy(struct health_monitor **m);
 /* Return the caches of the expensive checks; the monitor keeps ownership. */
 struct dns_watch *health_monitor_dns(struct health_monitor *m);
 struct dns_upkeep *health_monitor_dns_upkeep(struct health_monitor *m);
+struct office_watch *health_monitor_office(struct health_monitor *m);
 struct health_queue_cache *health_monitor_queue(struct health_monitor *m);
 struct health_reports_cache *health_monitor_reports(struct health_monitor *m);
 struct health_directory_cache *health_monitor_directory(struct health_monitor *m);
