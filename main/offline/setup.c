@@ -524,6 +524,38 @@ static const char *wait_for_certificate(struct machine *m)
 	return when;
 }
 
+static void tell_router_steps(const json_t *entry)
+{
+	const json_t *line;
+	size_t i;
+
+	tell(TO_DO, "so that the office can use mail while its Internet connection is down, enter in its router:");
+	tell("", "  - a DNS host entry for %s, with the address %s", json_get_string(entry, "name"),
+	     json_get_string(entry, "address"));
+	tell("", "  - a fixed DHCP lease, so that this server keeps that address");
+	tell("", "For dnsmasq, the host entry is:");
+	json_array_foreach(json_object_get(entry, "dnsmasq"), i, line)
+		tell("", "  %s", json_string_value(line));
+	if (!json_get_bool(entry, "certified"))
+		tell("", "Make the entry only once this server has its certificate, or mail clients will show a warning.");
+	tell("", "To check the entry: %s status", called());
+}
+
+/* Says what the router needs if this is an office server (admin/health/office_name.h). */
+static void tell_router_entry(const struct machine *m)
+{
+	json_t *status = ask(m, WORDS("status", "--json"));
+	const json_t *entry = json_array_get(json_object_get(status, "router_entries"), 0);
+	const bool is_own = json_get_bool(entry, "self");
+
+	if (is_own && strcmp(json_get_string(entry, "state"), "right") == 0)
+		tell(THERE, "the router's entry for %s, with the address %s", json_get_string(entry, "name"),
+		     json_get_string(entry, "address"));
+	else if (is_own)
+		tell_router_steps(entry);
+	json_decref(status);
+}
+
 /* Printed last, because users try a mail client at once. */
 static void say_what_comes(const char *when)
 {
@@ -647,6 +679,8 @@ static void set_up(struct machine *m)
 	if (m->order->token && !m->runs)
 		tell(TO_DO, "when the node is running, run this command again: it may need more DNS records");
 	when = wait_for_certificate(m);
+	if (m->is_hidden)
+		tell_router_entry(m);
 	if (has_user)
 		say_where(m);
 	say_what_comes(when);
