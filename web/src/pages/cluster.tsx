@@ -15,6 +15,7 @@ import { backlogText, Diagram, linkState } from './cluster_diagram.tsx';
 import { Drill } from './cluster_drill.tsx';
 import { departureWarnings } from './cluster_move.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
+import { RouterEntries } from './cluster_router.tsx';
 import { options, splitList, usePolling } from './commands.tsx';
 import { DataCheck } from './data_check.tsx';
 import { problemText } from './health.tsx';
@@ -242,6 +243,7 @@ export function Cluster({ person }: PageProps): JSX.Element {
     >
       <Invite />
       <Await of={status}>{(loaded) => <Nodes status={loaded} person={person} reload={reload} />}</Await>
+      <RouterEntries />
     </Page>
   );
 }

@@ -161,6 +161,7 @@ function nodeFixes(): Row[] {
         advice: t('Set client_host on the command line, to a name that no node has.'),
       },
     ],
+    [['office-name'], { ...nodes, advice: t('Enter the name and the address in the router of the office.') }],
     [
       ['clock-behind', 'clock-jumped', 'peer-clock'],
       { ...nodes, advice: t('Turn on time synchronization (NTP) on every node.') },
