@@ -11,8 +11,8 @@
 struct backup_reader;
 
 /* `folder` must be an empty directory that only the reader uses.  `b` and `c` must outlive the reader.  FAIL_REFUSED:
- * wrong key.  On a host that is no node yet, b->store is NULL: no lists are read, so only the objects that the run itself
- * has uploaded are cheap. */
+ * wrong key.  On a host that is no node yet, b->store is NULL: no lists are read, so only the objects that the run
+ * itself has uploaded are cheap. */
 enum fail backup_reader_open(struct backup *b, const struct catalog *c, const struct catalog_file *run,
 			     const struct age_key *secret, const char *folder, struct backup_reader **out,
 			     struct failure *why);

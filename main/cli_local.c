@@ -343,7 +343,8 @@ static int run_setup_recover(struct cli *cli)
 
 	if (args->n > 0 || args->token || args->given[OPTION_THIN] || args->given[OPTION_PASSWORD_STDIN] ||
 	    args->given[OPTION_MAKE_PASSWORD])
-		return say_usage("--recover takes the users from the backup: give no mail address, password or token", "");
+		return say_usage("--recover takes the users from the backup: give no mail address, password or token",
+				 "");
 	if (recover_is_restored(cli->conf_path)) {
 		setup_tell("there", "the recovered mail and configuration");
 		return recover_start(cli->conf_path);

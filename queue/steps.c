@@ -13,7 +13,8 @@ void queue_put_takeover(const struct record *r, const struct queue_entry *e, str
 {
 	for (unsigned i = 0; i < e->n; i++) {
 		struct queue_recipient next = e->to[i];
-		const bool is_due_later = next.at >= first_at && !queue_awaits_link(&next); /* a link of the old owner */
+		const bool is_due_later =
+			next.at >= first_at && !queue_awaits_link(&next); /* a link of the old owner */
 
 		if (next.state != QUEUE_PENDING || is_due_later || view_equal(next.route, ROUTE_LOCAL))
 			continue;

@@ -132,8 +132,8 @@ static void review_dns(struct recovery_review *r)
 		const char *domain = arena_str(&h->arena, directory_record(h->directory, DIRECTORY_DOMAINS, 0)->name);
 		struct failure why;
 
-		is_checked = dns_check_with_facts(h->host, h->cancel, domain, &h->arena, review_names, r, &why) ==
-			     FAIL_NONE;
+		is_checked =
+			dns_check_with_facts(h->host, h->cancel, domain, &h->arena, review_names, r, &why) == FAIL_NONE;
 	}
 	if (!is_checked)
 		add_item(r, h->host->name, sentence(r, "the address of %s has not been checked yet", h->host->name),
@@ -154,12 +154,9 @@ static void review_files(struct recovery_review *r)
 	const struct {
 		const char *key, *path;
 	} files[] = {
-		{ "tls.acme_authority", c->acme_authority },
-		{ "tls.acme_eab_key", c->acme_eab_key },
-		{ "oauth.secret", c->oauth_secret },
-		{ "oauth.ca", c->oauth_ca },
-		{ "ldap.secret", c->ldap.secret },
-		{ "ldap.ca", c->ldap.ca },
+		{ "tls.acme_authority", c->acme_authority }, { "tls.acme_eab_key", c->acme_eab_key },
+		{ "oauth.secret", c->oauth_secret },         { "oauth.ca", c->oauth_ca },
+		{ "ldap.secret", c->ldap.secret },           { "ldap.ca", c->ldap.ca },
 	};
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
@@ -184,11 +181,13 @@ static void review_servers(struct recovery_review *r)
 		if (p->connected)
 			add_item(r, p->name, sentence(r, "%s is connected", p->name), NULL);
 		else
-			add_item(r, p->name, sentence(r, "%s is not connected (%s)", p->name, p->state),
-				 sentence(r,
-					  "start it, or recover it too, on another host: posthorn setup --recover TARGET "
-					  "--name %s; or, if it is not to return: %s cluster remove %s",
-					  p->name, called(), node_hex(&p->id).s));
+			add_item(
+				r, p->name, sentence(r, "%s is not connected (%s)", p->name, p->state),
+				sentence(
+					r,
+					"start it, or recover it too, on another host: posthorn setup --recover TARGET "
+					"--name %s; or, if it is not to return: %s cluster remove %s",
+					p->name, called(), node_hex(&p->id).s));
 	}
 }
 
@@ -208,8 +207,8 @@ static void review_laptops(struct recovery_review *r)
 			add_item(r, p->name, sentence(r, "%s is handing in its changes", p->name), "keep it connected");
 		else
 			add_item(r, p->name, sentence(r, "%s has not returned yet, and may have newer mail", p->name),
-				 sentence(r, "connect it to a network; or, if it is lost: %s cluster remove %s", called(),
-					  node_hex(&p->id).s));
+				 sentence(r, "connect it to a network; or, if it is lost: %s cluster remove %s",
+					  called(), node_hex(&p->id).s));
 	}
 	add_findings(r, HEALTH_MAIL_MISSING); /* a thin laptop may have listed a message without its body */
 	add_findings(r, HEALTH_MAIL_INCOMPLETE);
@@ -288,9 +287,9 @@ static json_t *review_all(struct command_ctx *ctx, const json_t *recovery)
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		r.items = json_array();
 		steps[i].review(&r);
-		(void)json_array_append_new(list, json_pack("{s:s, s:s, s:b, s:o}", "name", steps[i].name, "title",
-							    steps[i].title, "done", are_all_done(r.items), "items",
-							    r.items));
+		(void)json_array_append_new(list,
+					    json_pack("{s:s, s:s, s:b, s:o}", "name", steps[i].name, "title",
+						      steps[i].title, "done", are_all_done(r.items), "items", r.items));
 	}
 	status = json_pack("{s:o, s:o, s:b, s:o, s:O?, s:o}", "time", json_make_time(json_get_number(recovery, "time")),
 			   "backup", json_make_time(json_get_number(recovery, "backup")), "done", are_all_done(list),
@@ -382,8 +381,9 @@ static int run_recovery_finish(struct command_ctx *ctx, const struct command_arg
 	if (!status)
 		command_out(ctx, "This node has no unfinished recovery.\n");
 	else if (!json_get_bool(status, "done") && !args->given[OPTION_YES])
-		code = command_error(ctx, "some steps are not done; add --yes to finish anyway, or see them: %s recovery status",
-				     called());
+		code = command_error(
+			ctx, "some steps are not done; add --yes to finish anyway, or see them: %s recovery status",
+			called());
 	else if (recovery_remove(ctx->host->data, &why) != FAIL_NONE)
 		code = command_failed(ctx, &why);
 	else

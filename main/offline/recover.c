@@ -28,7 +28,7 @@
 
 #include "lib/base/banned.h"
 
-#define TYPED_MAX 300u              /* bytes of a typed host name */
+#define TYPED_MAX 300u /* bytes of a typed host name */
 
 struct recovery_run {
 	const char *conf_path;
@@ -43,16 +43,18 @@ struct recovery_run {
 
 static enum fail refuse_unsaved(const struct recovery_run *r, const char *what, struct failure *why)
 {
-	return fail_with(why, FAIL_REFUSED,
-			 "the backup of %s lacks the key and configuration of %s, as all backups up to release 1.1 do.  "
-			 "Restore it as a new cluster, which laptops must join again: %s init --name NAME --from %s",
-			 rfc3339_format(r->backup_s).s, what, called(), r->from->place.address);
+	return fail_with(
+		why, FAIL_REFUSED,
+		"the backup of %s lacks the key and configuration of %s, as all backups up to release 1.1 do.  "
+		"Restore it as a new cluster, which laptops must join again: %s init --name NAME --from %s",
+		rfc3339_format(r->backup_s).s, what, called(), r->from->place.address);
 }
 
 static void put_servers(const struct saved_servers *all, struct buf *out)
 {
 	for (size_t i = 0; i < all->n; i++)
-		buf_printf(out, "%s%s%s", i > 0 ? ", " : "", all->at[i].name, all->at[i].is_saved ? "" : " (not saved)");
+		buf_printf(out, "%s%s%s", i > 0 ? ", " : "", all->at[i].name,
+			   all->at[i].is_saved ? "" : " (not saved)");
 }
 
 /* "north" stands for north.example.org; the id tells namesakes apart. */
@@ -70,8 +72,9 @@ static enum fail choose_by_name(struct recovery_run *r, struct view typed, struc
 		if (!is_called(s, typed))
 			continue;
 		if (r->server)
-			return fail_with(why, FAIL_REFUSED, "several servers are called %.*s; add --name %s or --name %s",
-					 VIEW_FMT(typed), node_hex(&r->server->id).s, node_hex(&s->id).s);
+			return fail_with(why, FAIL_REFUSED,
+					 "several servers are called %.*s; add --name %s or --name %s", VIEW_FMT(typed),
+					 node_hex(&r->server->id).s, node_hex(&s->id).s);
 		r->server = s;
 	}
 	return r->server ? FAIL_NONE
@@ -85,11 +88,13 @@ static enum fail ask_for_server(struct recovery_run *r, struct view all, struct 
 
 	if (isatty(STDIN_FILENO)) {
 		clearerr(stdin); /* a pasted key has ended with Ctrl-D */
-		(void)fprintf(stderr, "The site had these servers: %.*s\nWhich of them is this host to be? ", VIEW_FMT(all));
+		(void)fprintf(stderr, "The site had these servers: %.*s\nWhich of them is this host to be? ",
+			      VIEW_FMT(all));
 		if (fgets(line, sizeof(line), stdin) && !strchr("\r\n", line[0]))
 			return choose_by_name(r, view_trim(view_of(line, strcspn(line, "\r\n"))), all, why);
 	}
-	return fail_with(why, FAIL_REFUSED, "the site had several servers; add --name with the one that this host is to be: %.*s",
+	return fail_with(why, FAIL_REFUSED,
+			 "the site had several servers; add --name with the one that this host is to be: %.*s",
 			 VIEW_FMT(all));
 }
 
@@ -110,8 +115,9 @@ static enum fail choose_server(struct recovery_run *r, const char *name, struct 
 	else if (f == FAIL_NONE)
 		f = ask_for_server(r, buf_view(&all), why);
 	if (f == FAIL_NONE && conf && strcasecmp(conf->name, r->server->name) != 0)
-		f = fail_with(why, FAIL_REFUSED, "%s names this node %s, not %s: remove that file, or change `name` in it",
-			      r->conf_path, conf->name, r->server->name);
+		f = fail_with(why, FAIL_REFUSED,
+			      "%s names this node %s, not %s: remove that file, or change `name` in it", r->conf_path,
+			      conf->name, r->server->name);
 	buf_finish(&all);
 	conf_unref(&conf);
 	return f;
@@ -123,10 +129,11 @@ static enum fail check_saved(const struct recovery_run *r, struct failure *why)
 		return FAIL_NONE;
 	for (const struct saved_server *s = r->servers.at; s < r->servers.at + r->servers.n; s++)
 		if (s->is_saved)
-			return fail_with(why, FAIL_REFUSED,
-					 "%s has saved no key for this backup: it was offline, or ran an earlier release.  "
-					 "Recover another server, with --name %s, and let new servers join it",
-					 r->server->name, s->name);
+			return fail_with(
+				why, FAIL_REFUSED,
+				"%s has saved no key for this backup: it was offline, or ran an earlier release.  "
+				"Recover another server, with --name %s, and let new servers join it",
+				r->server->name, s->name);
 	return refuse_unsaved(r, r->server->name, why);
 }
 
@@ -185,7 +192,8 @@ static enum fail read_servers(struct recovery_run *r, struct failure *why)
 	if (b.progress)
 		(void)fputs("\n", stderr);
 	if (f == FAIL_NONE && !checkout.complete)
-		(void)json_array_append_new(r->notes, json_string("the backup is incomplete, so some mail may be missing"));
+		(void)json_array_append_new(r->notes,
+					    json_string("the backup is incomplete, so some mail may be missing"));
 	backup_checkout_close(&checkout);
 	backup_target_close(&b.target);
 	mem_free(path);
@@ -197,18 +205,19 @@ static enum fail read_servers(struct recovery_run *r, struct failure *why)
 static void note_losses(const struct recovery_run *r)
 {
 	if (r->server->has_uploaded_certificate)
-		(void)json_array_append_new(r->notes,
-					    json_string("the certificate that was installed is in no backup; install it again"));
+		(void)json_array_append_new(
+			r->notes, json_string("the certificate that was installed is in no backup; install it again"));
 	if (r->server->bucket.len > 0)
-		(void)json_array_append_new(r->notes, json_sprintf("all mail is on the disk, and the bucket %.*s is not used",
-								   VIEW_FMT(r->server->bucket)));
+		(void)json_array_append_new(r->notes,
+					    json_sprintf("all mail is on the disk, and the bucket %.*s is not used",
+							 VIEW_FMT(r->server->bucket)));
 }
 
 static enum fail write_files(const struct recovery_run *r, const char *data, struct failure *why)
 {
-	json_t *recovery = json_pack("{s:I, s:I, s:O, s:O?, s:{}}", "time", (json_int_t)clock_unix_s(clock_system()),
-				     "backup", (json_int_t)r->backup_s, "notes", r->notes, "listeners",
-				     r->server->listeners, "returned");
+	json_t *recovery =
+		json_pack("{s:I, s:I, s:O, s:O?, s:{}}", "time", (json_int_t)clock_unix_s(clock_system()), "backup",
+			  (json_int_t)r->backup_s, "notes", r->notes, "listeners", r->server->listeners, "returned");
 	enum fail f = datafile_replace(data, "node.key", r->server->private_key, why);
 
 	if (f == FAIL_NONE)
@@ -310,9 +319,10 @@ static void print_link(const struct conf *conf, const char *administrator)
 	else if (!administrator)
 		(void)printf("\nNo user may open the console; to change that: %s user set USER --admin on\n", called());
 	else if ((answer = subprocess_ask(conf->path, WORDS("login-link", administrator, "--json"))))
-		(void)printf("\nFinish the recovery in a browser, once %s leads to this host.  This link is valid for one\n"
-			     "hour and one login, as %s; run this command again for a new one.\n%s&page=recovery\n",
-			     conf->name, administrator, json_get_string(answer, "link"));
+		(void)printf(
+			"\nFinish the recovery in a browser, once %s leads to this host.  This link is valid for one\n"
+			"hour and one login, as %s; run this command again for a new one.\n%s&page=recovery\n",
+			conf->name, administrator, json_get_string(answer, "link"));
 	else
 		(void)printf("\nThere is no login link; to see why: %s login-link %s\n", called(), administrator);
 	json_decref(answer);
@@ -329,9 +339,11 @@ int recover_start(const char *conf_path)
 		(void)putchar('\n');
 		if (subprocess_run_command(conf_path, WORDS("recovery", "status"), NULL) != 0)
 			code = COMMAND_FAILED;
-		print_link(conf, json_string_value(json_object_get(json_object_get(status, "recovery"), "administrator")));
+		print_link(conf,
+			   json_string_value(json_object_get(json_object_get(status, "recovery"), "administrator")));
 	} else {
-		setup_tell("to do", "when the node is running, run this command again: it needs no key, and shows what remains");
+		setup_tell("to do",
+			   "when the node is running, run this command again: it needs no key, and shows what remains");
 	}
 	conf_unref(&conf);
 	json_decref(status);

@@ -110,7 +110,8 @@ static bool is_unusable(struct conf_adaptation *a, const struct listener *l)
 	const char *path = ((const struct sockaddr_un *)&l->address)->sun_path;
 
 	if (l->address.ss_family == AF_UNIX)
-		return !has_parent(a, path) && !(called_has_unit() && view_starts(view_str(path), VIEW(RUNTIME_FOLDER "/")));
+		return !has_parent(a, path) &&
+		       !(called_has_unit() && view_starts(view_str(path), VIEW(RUNTIME_FOLDER "/")));
 	return !(ipv6_of(l) && IN6_IS_ADDR_UNSPECIFIED(ipv6_of(l))) && network_address_is_absent(&l->address);
 }
 
@@ -194,7 +195,8 @@ static void adapt_data(struct conf_adaptation *a)
 
 	if (c->data_set && !has_parent(a, c->data)) {
 		leave_out(a, "", "data");
-		add_note(a->notes, "the data is in the default directory, because this host has no place for %s", c->data);
+		add_note(a->notes, "the data is in the default directory, because this host has no place for %s",
+			 c->data);
 	}
 	if (conf_file_decides(c, "user") && privilege_check_user(c->user, NULL) == FAIL_NOTFOUND) {
 		leave_out(a, "", "user");
@@ -239,7 +241,8 @@ static enum fail adapt(struct conf_adaptation *a, const char *name, struct buf *
 /* Replaces the file in one step.  As root, gives it to the group of `reader`, unless that is NULL. */
 static enum fail write_file(const char *path, struct view text, mode_t mode, const char *reader, struct failure *why)
 {
-	const struct passwd *user = reader && geteuid() == 0 ? getpwnam(reader) : NULL; /* NOLINT(concurrency-mt-unsafe) */
+	const struct passwd *user =
+		reader && geteuid() == 0 ? getpwnam(reader) : NULL; /* NOLINT(concurrency-mt-unsafe) */
 	char fresh[PATH_MAX];
 	enum fail f = FAIL_NONE;
 	int fd;
@@ -247,8 +250,8 @@ static enum fail write_file(const char *path, struct view text, mode_t mode, con
 	(void)snprintf(fresh, sizeof(fresh), "%s.tmp", path);
 	(void)unlink(fresh);
 	fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0 || !file_write_all(fd, text) || (user && fchown(fd, 0, user->pw_gid) != 0) || fchmod(fd, mode) != 0 ||
-	    fsync(fd) != 0 || rename(fresh, path) != 0)
+	if (fd < 0 || !file_write_all(fd, text) || (user && fchown(fd, 0, user->pw_gid) != 0) ||
+	    fchmod(fd, mode) != 0 || fsync(fd) != 0 || rename(fresh, path) != 0)
 		f = fail_errno(why, errno, "cannot write %s", path);
 	if (fd >= 0)
 		(void)close(fd);
@@ -270,7 +273,8 @@ static void note_differences(const struct conf *kept, const struct conf *lost, j
 	buf_finish(&keys);
 }
 
-/* An existing file that begins with the adapted text is from an interrupted recovery: init_all may have added `data`. */
+/* An existing file that begins with the adapted text is from an interrupted recovery: init_all may have added `data`.
+ */
 static enum fail install(const char *path, const struct conf *kept, const struct conf *lost,
 			 const struct saved_server *server, json_t *notes, struct failure *why)
 {

@@ -537,7 +537,8 @@ static void tell_router_steps(const json_t *entry)
 	json_array_foreach(json_object_get(entry, "dnsmasq"), i, line)
 		tell("", "  %s", json_string_value(line));
 	if (!json_get_bool(entry, "certified"))
-		tell("", "Make the entry only once this server has its certificate, or mail clients will show a warning.");
+		tell("",
+		     "Make the entry only once this server has its certificate, or mail clients will show a warning.");
 	tell("", "To check the entry: %s status", called());
 }
 

@@ -7,7 +7,7 @@
 
 #include "lib/base/banned.h"
 
-#define NOT_STARTED 127 /* as in a shell */
+#define NOT_STARTED 127               /* as in a shell */
 #define ANSWER_MAX  ((size_t)4 << 20) /* bytes of JSON */
 
 static void read_all(int fd, struct buf *out)

@@ -45,7 +45,7 @@ struct ability_watch {
 
 	/* The rest belongs to the probe job.  Times in milliseconds are on the monotonic clock. */
 	struct ability_state state;
-	bool is_copy; /* the data directory has come from elsewhere, and no round has been decided since */
+	bool is_copy;      /* the data directory has come from elsewhere, and no round has been decided since */
 	struct oid inputs; /* a hash of the links and the peers' abilities at the last round */
 	int64_t due_ms, interval_ms;
 	int64_t evidence_s[EVIDENCE_KINDS]; /* at the last round */
@@ -211,7 +211,8 @@ static enum fail decide(struct ability_watch *w, const struct ability_probes *pr
 	struct ability_round round = { .now_s = clock_unix_s(w->host->clock),
 				       .peers = probes->peers,
 				       .n_peers = probes->n_peers,
-				       .has_moved = (w->is_copy && probes->n_reports > 0) || (was_seen_as.len > 0 && !view_equal(seen_as, was_seen_as)) };
+				       .has_moved = (w->is_copy && probes->n_reports > 0) ||
+						    (was_seen_as.len > 0 && !view_equal(seen_as, was_seen_as)) };
 	struct ability_state next = w->state;
 	enum fail f = FAIL_NONE;
 	struct buf edits;
@@ -405,7 +406,9 @@ struct ability_watch *ability_watch_create(struct node_host *host, bool is_copy)
 {
 	const bool can_probe = ability_probe_is_possible(host);
 	const struct periodic_job copy = { .name = "ability-copy", .run = follow_records };
-	const struct periodic_job probe = { .name = "ability-probe", .interval_s = can_probe ? LOOK_S : 0, .run = look };
+	const struct periodic_job probe = { .name = "ability-probe",
+					    .interval_s = can_probe ? LOOK_S : 0,
+					    .run = look };
 	struct ability_watch *w = mem_zalloc(sizeof(*w));
 
 	w->host = w->prober.host = host;

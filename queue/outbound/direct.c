@@ -376,8 +376,8 @@ static bool has_public_address(const struct mx_hosts *t)
 	return false;
 }
 
-/* True if the hosts were tried in vain through a server whose port 25 may be blocked.  Neither a failure over IPv6 nor a
- * connection without a greeting suggests that. */
+/* True if the hosts were tried in vain through a server whose port 25 may be blocked.  Neither a failure over IPv6 nor
+ * a connection without a greeting suggests that. */
 static bool may_be_blocked(const struct direct *d, const struct mx_hosts *t, const struct through_server *server)
 {
 	const bool has_connected = d->is_reached || d->peer_source.len > 0;

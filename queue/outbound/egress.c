@@ -9,10 +9,10 @@
 #include "lib/base/banned.h"
 
 /* All ours. */
-#define SETTLED_MS 60000 /* an older link always has changes under way; liveness.h covers a longer catch-up */
-#define READY_MS   5000  /* for which an attempt waits for a new link's changes */
+#define SETTLED_MS  60000  /* an older link always has changes under way; liveness.h covers a longer catch-up */
+#define READY_MS    5000   /* for which an attempt waits for a new link's changes */
 #define RETURNED_MS 180000 /* for which a new link resumes the mail that has waited for it */
-#define LOOK_MS    100
+#define LOOK_MS     100
 
 enum link_state { LINK_DOWN, LINK_CATCHING_UP, LINK_READY };
 

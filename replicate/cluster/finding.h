@@ -1,15 +1,15 @@
-/* replicate/cluster/finding.h - how a node that was away finds its site, after the servers that it knew were replaced or
- * have moved (tls_peer.h, "posthorn-find/1"; docs/internals/replication.md, "Finding the site").
+/* replicate/cluster/finding.h - how a node that was away finds its site, after the servers that it knew were replaced
+ * or have moved (tls_peer.h, "posthorn-find/1"; docs/internals/replication.md, "Finding the site").
  *
  * Frames are those of joining.h:
  *     server   'v'  its chain of vouchers (mailbox/voucher.h)
  *     member   'd'  one byte, its storage format
  *     server   'b', 't', 'c'  the directory, as that member may have it; or 'e', an error text
  *
- * (F1) Addresses and DNS answers only say where to look.  A server is trusted by its key, or by a chain of vouchers that
- *      begins at a full member of the searching node's directory.
- * (F2) A server answers only its members.  Others are refused in the handshake, before any frame.
- * (F3) The searching node sends nothing but its public key to a server that it does not trust.
+ * (F1) Addresses and DNS answers only say where to look.  A server is trusted by its key, or by a chain of vouchers
+ * that begins at a full member of the searching node's directory. (F2) A server answers only its members.  Others are
+ * refused in the handshake, before any frame. (F3) The searching node sends nothing but its public key to a server that
+ * it does not trust.
  *
  * All calls block for a bounded time, and fail soon once `cancel_fd` is readable. */
 #ifndef REPLICATE_CLUSTER_FINDING_H
@@ -17,7 +17,7 @@
 
 #include "replicate/cluster/host.h"
 
-#define FINDING_LEADS_MAX  8u  /* ours, like the next */
+#define FINDING_LEADS_MAX  8u /* ours, like the next */
 #define FINDING_WANTED_MAX 16u
 
 /* Members' addresses at which a different node has answered. */
@@ -29,11 +29,12 @@ struct finding_leads {
 /* A node that has answered, but is of no use.  Anyone can claim these, so they are only reported. */
 struct finding_obstacle {
 	enum finding_obstacle_kind { /* a later one says more */
-		FINDING_NO_OBSTACLE,
-		FINDING_UNKNOWN_THERE, /* it has no record of this node */
-		FINDING_UNTRUSTED,     /* its vouchers do not count: see `why` */
-		FINDING_BROKEN_OFF,    /* it is trusted, but its directory has not arrived: see `why` */
-		FINDING_REMOVED_THERE, /* it says that this node was removed */
+				     FINDING_NO_OBSTACLE,
+				     FINDING_UNKNOWN_THERE, /* it has no record of this node */
+				     FINDING_UNTRUSTED,     /* its vouchers do not count: see `why` */
+				     FINDING_BROKEN_OFF, /* it is trusted, but its directory has not arrived: see `why`
+							  */
+				     FINDING_REMOVED_THERE, /* it says that this node was removed */
 	} kind;
 	struct host_port address;
 	struct failure why;

@@ -148,7 +148,8 @@ static void try_domains(struct search_walk *w)
 
 	for (size_t i = 0; i < n_lines; i++) {
 		const struct record_line *line = &me.record->lines[i];
-		struct view address = view_equal(line->key, VIEW("grant")) ? directory_address(d, line->value) : VIEW_NONE;
+		struct view address =
+			view_equal(line->key, VIEW("grant")) ? directory_address(d, line->value) : VIEW_NONE;
 
 		(void)view_cut(&address, '@');
 		try_domain(w, address);

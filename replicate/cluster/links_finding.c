@@ -163,7 +163,8 @@ static void put_outcome(struct buf *out, const char *state, const struct finding
 		buf_printf(out, "%s; %s is not trusted without a new token: %s", state, o->address.text, o->why.text);
 		break;
 	case FINDING_BROKEN_OFF:
-		buf_printf(out, "%s; the new server at %s has not sent its directory: %s", state, o->address.text, o->why.text);
+		buf_printf(out, "%s; the new server at %s has not sent its directory: %s", state, o->address.text,
+			   o->why.text);
 		break;
 	case FINDING_REMOVED_THERE:
 		buf_printf(out, "%s; %s says that this node was removed: ask the administrator", state,

@@ -30,7 +30,8 @@ static void choose_lan_address(const struct links *ls, const struct directory_no
 	const bool has_room = recorded.len > 0 || me->n_addresses < NODE_ADDRESSES_MAX;
 
 	if (serves == ABILITY_NO && has_room && reach_lan_address(ls->node.host, out)) {
-		if (!view_equal(recorded, view_str(out->text)) && record_has(me->record, "address", view_str(out->text)))
+		if (!view_equal(recorded, view_str(out->text)) &&
+		    record_has(me->record, "address", view_str(out->text)))
 			out->text[0] = '\0';
 	} else if (serves == ABILITY_YES || host_port_read(recorded, out, NULL) != FAIL_NONE) {
 		out->text[0] = '\0';

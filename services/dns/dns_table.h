@@ -7,7 +7,7 @@
 #include "replicate/cluster/abilities.h"
 #include "services/system/cluster_table.h"
 
-#define DNS_TABLE VIEW(".dns")       /* a record for each domain, in ASCII */
+#define DNS_TABLE VIEW(".dns") /* a record for each domain, in ASCII */
 /* In a record of DNS_NODES_TABLE; "yes": the server is being replaced, and its addresses are to leave `client_host`. */
 #define DNS_UNLISTED_KEY "unlisted"
 

@@ -569,7 +569,9 @@ static void trouble(struct sim *sim)
 
 void sending_live(struct sim *sim, unsigned office, uint64_t *sent)
 {
-	struct post p = { .sim = sim, .office = office, .takeover_s = sim_below(sim, 3) ? QUEUE_TAKEOVER_S : QUEUE_NEVER };
+	struct post p = { .sim = sim,
+			  .office = office,
+			  .takeover_s = sim_below(sim, 3) ? QUEUE_TAKEOVER_S : QUEUE_NEVER };
 	int64_t end;
 
 	for (unsigned i = 0; i < STEPS; i++) {

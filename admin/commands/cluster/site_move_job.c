@@ -169,7 +169,9 @@ enum fail site_move_report(struct node_host *host, json_t **out, struct failure 
 {
 	struct site_move m;
 	const enum fail f = site_move_read(host, &m, why);
-	json_t *report = f == FAIL_NONE ? outline(host, &m) : site_move_has_left(host) ? site_move_own_report(host) : NULL;
+	json_t *report = f == FAIL_NONE             ? outline(host, &m)
+			 : site_move_has_left(host) ? site_move_own_report(host)
+						    : NULL;
 
 	if (f == FAIL_NONE && m.phase == SITE_MOVE_RUNNING)
 		ask_old_server(host, &m, report);

@@ -263,8 +263,8 @@ static void take_leave(struct site_move_round *r)
 		return;
 	}
 	(void)json_array_clear(r->waits);
-	site_move_note(r, "%s does not know yet that the old server has left; run there: posthorn cluster remove %s", r->to,
-		       r->host->name);
+	site_move_note(r, "%s does not know yet that the old server has left; run there: posthorn cluster remove %s",
+		       r->to, r->host->name);
 }
 
 /* The table. ------------------------------------------------------------------------------------------------------- */

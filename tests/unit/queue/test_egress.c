@@ -77,7 +77,8 @@ static void only_public_addresses_are_dialled_for_others(void **state)
 
 static void an_answer_keeps_the_server_apart_from_the_reply(void **state)
 {
-	static const char *const plain[] = { "", ")", "250 ok (sent through )", " (sent through a)", "250 (sent to a)" };
+	static const char *const plain[] = { "", ")", "250 ok (sent through )", " (sent through a)",
+					     "250 (sent to a)" };
 	struct view said = VIEW("250 ok (sent through cloud.example.org)");
 
 	(void)state;
