@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.OAAL7LCN.js";import"./chunk.7XYFJE5V.js";import"./chunk.NORWUV3J.js";import"./chunk.4KLMDKWC.js";import"./chunk.T6FT2PRF.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.VEYQ7PXH.js";import"./chunk.HZK5IKDP.js";import"./chunk.EAXMC3JU.js";import"./chunk.7XYFJE5V.js";import"./chunk.NORWUV3J.js";import"./chunk.4KLMDKWC.js";import"./chunk.T6FT2PRF.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

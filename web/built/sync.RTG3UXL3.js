@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.KIWZGEQD.js";import"./chunk.ZEJTOHQK.js";import"./chunk.K2VGSF4Z.js";import"./chunk.ZNTBW3V5.js";import"./chunk.SOQUFMSK.js";import"./chunk.EAXMC3JU.js";import"./chunk.7XYFJE5V.js";import"./chunk.NORWUV3J.js";import"./chunk.4KLMDKWC.js";import"./chunk.T6FT2PRF.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
