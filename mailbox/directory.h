@@ -173,7 +173,7 @@ enum directory_op_kind {
 	DIRECTORY_NODE_FORMAT,   /* notes the current format in the records of all full members */
 	DIRECTORY_NODE_VOUCH,    /* id, signer: gets a new voucher (voucher.h), as in NODE_ADD if that has a signer */
 	DIRECTORY_NODE_RESTORE,  /* id, key, name, voucher: a forgotten member.  FAIL_EXISTS: it is a member */
-	DIRECTORY_NODE_ADDRESS,  /* id, targets: where it is dialled from now on; name: what it is called, if given */
+	DIRECTORY_NODE_ADDRESS,  /* id, targets: where it is dialled from now on; name, if given; or only lines (nodes.h) */
 	DIRECTORY_NODE_THIN,     /* id, thin.  FAIL_REFUSED: it is the last server */
 	DIRECTORY_APP_ADD,       /* app.  FAIL_CONFLICT: another of the user's begins with the same letters */
 	DIRECTORY_APP_REMOVE,    /* app: its name */
@@ -241,7 +241,7 @@ struct directory_op {
 	struct view alias_of;      /* of a domain: its primary domain (domain_alias.h) or "none"; no bytes: as it was */
 	struct view make_room;     /* of a user or domain: a policy (room_policy.h) or "default"; no bytes: as it was */
 	struct view sent_copy;     /* of a user: "on", "off" or "default" (sent_policy.h); no bytes: as it was */
-	const struct directory_line *lines; /* of USER_ADD, USER_SET, ALIAS_SET and DOMAIN_SET */
+	const struct directory_line *lines; /* of USER_ADD, USER_SET, ALIAS_SET, DOMAIN_SET and NODE_ADDRESS */
 	unsigned n_lines;
 	int64_t time;              /* seconds since 1970 */
 	struct view node;          /* the committer's name in the commit */

@@ -3,15 +3,18 @@
  *     nodes/0f3a…               one record a node, by the 16 hexadecimal digits of its id (record.h):
  *         created               and when, by whose stamp
  *         address HOST:PORT     where others dial it; a set: none for one that only dials out
+ *         client-host NAME      where a node that was away looks for the site (replicate/cluster/reach.h)
  *         drain started         or done: its users move to other servers (placement.h)
  *         grant USER            a set: it holds these users alone; none: all of them
  *         joining yes           a full member that has not linked with another yet, and so has none of their mail
  *         key                   64 hexadecimal digits: its Ed25519 key
+ *         lan-address HOST:PORT one of its addresses, which is dialled only from that subnet
  *         lane N                a set: the lanes it owns
  *         format N              the cluster's format; read only by release 1.1 and migrate/
  *         left yes              it is no member any more
  *         name                  as in its configuration
  *         speaks N              the node's format; likewise
+ *         spool no              while it is drained, no server stores mail for absent holders (placement.h)
  *         thin yes              it may lack the bodies of messages; written by a server
  *         used N                a set: the lanes it worked with before
  *         voucher …             a member's signed statement that it belongs to the cluster (voucher.h)

@@ -40,8 +40,6 @@ struct machine {
 
 /* Output. ---------------------------------------------------------------------------------------------------------- */
 
-#define tell setup_tell
-
 void setup_tell(const char *state, const char *fmt, ...)
 {
 	va_list args;
@@ -62,14 +60,14 @@ void setup_tell(const char *state, const char *fmt, ...)
 static void tell_failure(struct machine *m, const char *text)
 {
 	m->failed = true;
-	tell("failed", "%s", text);
+	setup_tell("failed", "%s", text);
 }
 
 /* Reports a failed certificate order whose error the node has lost in a restart. */
 static void tell_lost_reason(struct machine *m)
 {
 	m->failed = true;
-	tell("failed", "there is no certificate; %scertificate-failed", progname_log());
+	setup_tell("failed", "there is no certificate; %scertificate-failed", progname_log());
 }
 
 /* Reports a failed command with its output. */
@@ -80,7 +78,7 @@ static void tell_words(struct machine *m, const char *what, const struct buf *sa
 	if (view_starts(words, VIEW("posthorn: ")))
 		words = view_from(words, strlen("posthorn: "));
 	m->failed = true;
-	tell("failed", "%s: %.*s", what, VIEW_FMT(words));
+	setup_tell("failed", "%s: %.*s", what, VIEW_FMT(words));
 }
 
 /* Running posthorn commands. --------------------------------------------------------------------------------------- */
@@ -115,7 +113,7 @@ static void make(struct machine *m, const char *what, const char *const *words)
 
 	buf_init(&said, SAID_MAX);
 	if (subprocess_run_command(m->order->conf_path, words, &said) == COMMAND_DONE)
-		tell(MADE, "%s", what);
+		setup_tell(MADE, "%s", what);
 	else
 		tell_words(m, what, &said);
 	buf_finish(&said);
@@ -139,10 +137,10 @@ static bool is_free(uint16_t port)
 
 	if (!port_holder_find(port, &holder))
 		return true;
-	tell(TO_DO,
-	     "port %u is in use by %s (process %d), so the node runs without it; to share it: docs/install.md, "
-	     "\"Behind a reverse proxy\"",
-	     port, holder.name, (int)holder.pid);
+	setup_tell(TO_DO,
+		   "port %u is in use by %s (process %d), so the node runs without it; to share it: docs/install.md, "
+		   "\"Behind a reverse proxy\"",
+		   port, holder.name, (int)holder.pid);
 	return false;
 }
 
@@ -168,7 +166,7 @@ static enum fail write_conf(struct machine *m, struct failure *why)
 	if (f == FAIL_NONE)
 		f = init_write_conf(o->conf_path, &c, why);
 	if (f == FAIL_NONE)
-		tell(MADE, "%s, for %s", o->conf_path, c.name);
+		setup_tell(MADE, "%s, for %s", o->conf_path, c.name);
 	return f;
 }
 
@@ -187,7 +185,7 @@ static enum fail have_conf(struct machine *m, struct failure *why)
 			      "%s names this node %s: leave out --name, or change `name` there and run: %s",
 			      o->conf_path, m->conf->name, called_restart());
 	else
-		tell(THERE, "%s, for %s", o->conf_path, m->conf->name);
+		setup_tell(THERE, "%s, for %s", o->conf_path, m->conf->name);
 	conf_unref(&m->conf);
 	return f;
 }
@@ -209,7 +207,7 @@ static bool have_data(struct machine *m)
 		tell_failure(m, why.text);
 		return false;
 	}
-	tell(made == FAIL_EXISTS ? THERE : MADE, "%s, the data directory", m->conf->data);
+	setup_tell(made == FAIL_EXISTS ? THERE : MADE, "%s, the data directory", m->conf->data);
 	return true;
 }
 
@@ -295,16 +293,16 @@ static void start(struct machine *m)
 	struct buf said;
 
 	if (m->runs) {
-		tell(THERE, "the node is running");
+		setup_tell(THERE, "the node is running");
 	} else if (!has_ports(m)) {
-		tell(TO_DO, "free these ports, then run this command again: the node cannot start without them");
+		setup_tell(TO_DO, "free these ports, then run this command again: the node cannot start without them");
 	} else if (!called_has_unit()) {
-		tell(TO_DO, "start the node: %s", called_start());
+		setup_tell(TO_DO, "start the node: %s", called_start());
 	} else {
 		buf_init(&said, SAID_MAX);
 		m->runs = subprocess_run(WORDS("systemctl", "enable", "--now", "posthorn"), &said) == 0;
 		if (m->runs)
-			tell(MADE, "the node is running, and starts at boot");
+			setup_tell(MADE, "the node is running, and starts at boot");
 		else
 			tell_failure(m, "the node does not start; to see why: journalctl -u posthorn -n 20");
 		buf_finish(&said);
@@ -316,7 +314,7 @@ static void start(struct machine *m)
 static void have_domain(struct machine *m)
 {
 	if (lists(m, WORDS("domain", "list", "--json"), "name", m->domain))
-		tell(THERE, "%s", m->domain);
+		setup_tell(THERE, "%s", m->domain);
 	else
 		make(m, m->domain, WORDS("domain", "add", m->domain));
 }
@@ -340,10 +338,11 @@ static bool have_user(struct machine *m)
 	const struct machine_order *o = m->order;
 
 	if (is_user(m))
-		tell(THERE, "%s; to set a new password: %s passwd %s", o->user, called(), o->user);
+		setup_tell(THERE, "%s; to set a new password: %s passwd %s", o->user, called(), o->user);
 	else if (subprocess_run_command(o->conf_path, WORDS("user", "add", o->user, o->password), NULL) == COMMAND_DONE)
-		tell(MADE, "%s%s", o->user,
-		     o->password && strcmp(o->password, "--make-password") == 0 ? ", with the password above" : "");
+		setup_tell(MADE, "%s%s", o->user,
+			   o->password && strcmp(o->password, "--make-password") == 0 ? ", with the password above"
+										      : "");
 	else
 		return false;
 	return true;
@@ -368,9 +367,9 @@ static void have_admin(struct machine *m)
 static void have_dkim(struct machine *m)
 {
 	if (lists(m, WORDS("dkim", "list", "--json"), "domain", m->domain))
-		tell(THERE, "the DKIM key of %s", m->domain);
+		setup_tell(THERE, "the DKIM key of %s", m->domain);
 	else if (!m->runs)
-		tell(TO_DO, "when the node is running, run this command again to create the DKIM key");
+		setup_tell(TO_DO, "when the node is running, run this command again to create the DKIM key");
 	else
 		make(m, "the DKIM key", WORDS("dkim", "rotate", m->domain));
 }
@@ -397,13 +396,13 @@ static bool join(struct machine *m)
 
 	json_decref(self);
 	if (member)
-		tell(THERE, "this node is in a cluster; to see its nodes: %s cluster status", called());
+		setup_tell(THERE, "this node is in a cluster; to see its nodes: %s cluster status", called());
 	else
 		make(m, "this node joins the cluster",
 		     WORDS("cluster", "join", m->order->token, m->order->thin ? "--thin" : NULL));
 	if (member && m->order->thin && !m->conf->hold.is_thin)
-		tell(TO_DO, "to make this node thin, add the line `hold {}` to %s, and run: %s", m->order->conf_path,
-		     called_restart());
+		setup_tell(TO_DO, "to make this node thin, add the line `hold {}` to %s, and run: %s",
+			   m->order->conf_path, called_restart());
 	return m->failed == failed;
 }
 
@@ -419,7 +418,7 @@ static json_t *await_probes(const struct machine *m)
 			return self;
 		json_decref(self);
 		if (!has_told)
-			tell("testing", "whether the Internet reaches this server, and whether it can send mail");
+			setup_tell("testing", "whether the Internet reaches this server, and whether it can send mail");
 		(void)usleep(POLL_US);
 	}
 }
@@ -432,11 +431,12 @@ static void tell_abilities(struct machine *m)
 
 	m->is_hidden = strcmp(json_get_string(abilities, "serves"), "no") == 0;
 	if (*json_get_string(abilities, "summary"))
-		tell(FOUND, "%s: %s", m->conf->name, json_get_string(abilities, "summary"));
+		setup_tell(FOUND, "%s: %s", m->conf->name, json_get_string(abilities, "summary"));
 	else if (!json_get_bool(abilities, "checked"))
-		tell(TO_DO,
-		     "no other server has tested this one yet; to see later how mail comes and goes: %s cluster status",
-		     called());
+		setup_tell(
+			TO_DO,
+			"no other server has tested this one yet; to see later how mail comes and goes: %s cluster status",
+			called());
 	json_decref(self);
 }
 
@@ -449,12 +449,12 @@ static void show_records(struct machine *m, const char *domain)
 	buf_init(&said, SAID_MAX);
 	code = subprocess_run_command(m->order->conf_path, WORDS("dns", "--missing", domain), &said);
 	if (code == COMMAND_DONE && view_search(buf_view(&said), 0, VIEW("\n  unknown ")) == SIZE_MAX)
-		tell(THERE, "the DNS records of %s; to list them: %s dns %s", domain, called(), domain);
+		setup_tell(THERE, "the DNS records of %s; to list them: %s dns %s", domain, called(), domain);
 	else if (view_starts(buf_view(&said), VIEW("posthorn: ")))
 		tell_words(m, "the DNS records", &said);
 	else
-		tell(TO_DO, "publish these records in the DNS zone of %s; to check again: %s dns %s\n\n%.*s", domain,
-		     called(), domain, VIEW_FMT(view_trim(buf_view(&said))));
+		setup_tell(TO_DO, "publish these records in the DNS zone of %s; to check again: %s dns %s\n\n%.*s",
+			   domain, called(), domain, VIEW_FMT(view_trim(buf_view(&said))));
 	buf_finish(&said);
 }
 
@@ -489,11 +489,12 @@ static const char *wait_for_certificate(struct machine *m)
 	const char *state = "", *error = NULL, *when;
 
 	if (!m->conf->acme_contact) {
-		tell(m->conf->has_own_certificate ? TO_DO : THERE, "%s",
-		     m->conf->has_own_certificate
-			     ? "mail clients warn about the self-signed certificate; to get a trusted certificate: "
-			       "docs/tls.md"
-			     : m->conf->tls_certificate);
+		setup_tell(
+			m->conf->has_own_certificate ? TO_DO : THERE, "%s",
+			m->conf->has_own_certificate
+				? "mail clients warn about the self-signed certificate; to get a trusted certificate: "
+				  "docs/tls.md"
+				: m->conf->tls_certificate);
 		return NULL;
 	}
 	for (unsigned i = 0; m->runs && i < ORDER_S; i++) {
@@ -503,13 +504,14 @@ static const char *wait_for_certificate(struct machine *m)
 		(void)sleep(1);
 	}
 	if (m->is_hidden && strcmp(state, "by hand") == 0 && !strchr(ask_client_host(m), '.')) {
-		tell(TO_DO,
-		     "this server can get a certificate only for a name that all servers share: %s config set client_host NAME",
-		     called());
+		setup_tell(
+			TO_DO,
+			"this server can get a certificate only for a name that all servers share: %s config set client_host NAME",
+			called());
 		return NULL;
 	}
 	if (strcmp(state, "there") == 0)
-		tell(THERE, "a certificate that mail clients trust; the node renews it");
+		setup_tell(THERE, "a certificate that mail clients trust; the node renews it");
 	else if (strcmp(state, "failed") == 0 && error)
 		tell_failure(m, error);
 	else if (strcmp(state, "failed") == 0)
@@ -529,17 +531,19 @@ static void tell_router_steps(const json_t *entry)
 	const json_t *line;
 	size_t i;
 
-	tell(TO_DO, "so that the office can use mail while its Internet connection is down, enter in its router:");
-	tell("", "  - a DNS host entry for %s, with the address %s", json_get_string(entry, "name"),
-	     json_get_string(entry, "address"));
-	tell("", "  - a fixed DHCP lease, so that this server keeps that address");
-	tell("", "For dnsmasq, the host entry is:");
+	setup_tell(TO_DO,
+		   "so that the office can use mail while its Internet connection is down, enter in its router:");
+	setup_tell("", "  - a DNS host entry for %s, with the address %s", json_get_string(entry, "name"),
+		   json_get_string(entry, "address"));
+	setup_tell("", "  - a fixed DHCP lease, so that this server keeps that address");
+	setup_tell("", "For dnsmasq, the host entry is:");
 	json_array_foreach(json_object_get(entry, "dnsmasq"), i, line)
-		tell("", "  %s", json_string_value(line));
+		setup_tell("", "  %s", json_string_value(line));
 	if (!json_get_bool(entry, "certified"))
-		tell("",
-		     "Make the entry only once this server has its certificate, or mail clients will show a warning.");
-	tell("", "To check the entry: %s status", called());
+		setup_tell(
+			"",
+			"Make the entry only once this server has its certificate, or mail clients will show a warning.");
+	setup_tell("", "To check the entry: %s status", called());
 }
 
 /* Says what the router needs if this is an office server (admin/health/office_name.h). */
@@ -550,8 +554,8 @@ static void tell_router_entry(const struct machine *m)
 	const bool is_own = json_get_bool(entry, "self");
 
 	if (is_own && strcmp(json_get_string(entry, "state"), "right") == 0)
-		tell(THERE, "the router's entry for %s, with the address %s", json_get_string(entry, "name"),
-		     json_get_string(entry, "address"));
+		setup_tell(THERE, "the router's entry for %s, with the address %s", json_get_string(entry, "name"),
+			   json_get_string(entry, "address"));
 	else if (is_own)
 		tell_router_steps(entry);
 	json_decref(status);
@@ -611,8 +615,8 @@ static void check_loopback(const struct machine *m)
 
 		if (host_port(m->conf, kind) == 0)
 			continue;
-		tell(TO_DO, "other hosts can connect to the %s listener; a laptop needs only 127.0.0.1: see %s",
-		     listener_kind_name(kind), m->order->conf_path);
+		setup_tell(TO_DO, "other hosts can connect to the %s listener; a laptop needs only 127.0.0.1: see %s",
+			   listener_kind_name(kind), m->order->conf_path);
 		return;
 	}
 }
@@ -678,7 +682,7 @@ static void set_up(struct machine *m)
 		tell_abilities(m);
 	show_all_records(m);
 	if (m->order->token && !m->runs)
-		tell(TO_DO, "when the node is running, run this command again: it may need more DNS records");
+		setup_tell(TO_DO, "when the node is running, run this command again: it may need more DNS records");
 	when = wait_for_certificate(m);
 	if (m->is_hidden)
 		tell_router_entry(m);

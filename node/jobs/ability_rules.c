@@ -6,7 +6,7 @@
 enum finding { FINDING_NONE, FINDING_YES, FINDING_DOUBT, FINDING_NO };
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the second argument is declared */
-#define EACH_PEER(r, p) for (const struct ability_peer *p = (r)->peers; p < (r)->peers + (r)->n_peers; p++)
+#define ABILITY_EACH_PEER(r, p) for (const struct ability_peer *p = (r)->peers; p < (r)->peers + (r)->n_peers; p++)
 
 /* Combines two results: a success outweighs a failure (A1). */
 static enum probe_result best_of(enum probe_result a, enum probe_result b)
@@ -54,8 +54,7 @@ static enum finding find_serves(struct ability_state *s, const struct ability_ro
 	enum probe_result result = PROBE_UNTRIED;
 	bool is_own_fault = false;
 
-	EACH_PEER(r, p)
-	{
+	ABILITY_EACH_PEER(r, p) {
 		const bool is_on_internet = !p->report.is_behind_nat || p->abilities.serves == ABILITY_YES;
 
 		result = best_of(result, p->report.imap);
@@ -74,13 +73,14 @@ static enum finding find_accepts(struct ability_state *s, const struct ability_r
 	enum probe_result result = PROBE_UNTRIED;
 	bool is_own_fault = false;
 
-	EACH_PEER(r, p)
-	result = best_of(result, p->report.smtp);
+	ABILITY_EACH_PEER(r, p)
+		result = best_of(result, p->report.smtp);
 	note_probes(&s->accepts, result, r->now_s);
 	if (result == PROBE_PASSED || connected_s > (s->accepts.passed_s ? s->accepts.failing_s : 0))
 		return FINDING_YES;
-	EACH_PEER(r, p)
-	is_own_fault |= p->report.smtp == PROBE_FAILED &&
+	ABILITY_EACH_PEER(r, p)
+		is_own_fault |=
+			p->report.smtp == PROBE_FAILED &&
 			(finds_all_closed(&p->report) || is_other_end_proven(s->verdicts.accepts, &s->accepts,
 									     p->abilities.sends, p->report.greeted_s));
 	return is_own_fault ? FINDING_NO : result == PROBE_FAILED ? FINDING_DOUBT : FINDING_NONE;
@@ -90,8 +90,7 @@ static enum ability own_reverse_dns(const struct ability_round *r)
 {
 	enum ability has = ABILITY_UNKNOWN;
 
-	EACH_PEER(r, p)
-	{
+	ABILITY_EACH_PEER(r, p) {
 		if (has != ABILITY_YES && p->report.has_reverse_dns != ABILITY_UNKNOWN)
 			has = p->report.has_reverse_dns;
 	}
@@ -101,7 +100,6 @@ static enum ability own_reverse_dns(const struct ability_round *r)
 /* Returns whether receivers would rather take mail from the peer than from this server, which lacks reverse DNS. */
 static enum ability is_better_placed(const struct ability_state *s, const struct ability_peer *p)
 {
-	const bool is_hidden = s->verdicts.serves == ABILITY_NO && s->verdicts.accepts != ABILITY_YES;
 	const bool is_reachable =
 		p->is_dialled || p->abilities.serves == ABILITY_YES || p->abilities.accepts == ABILITY_YES;
 
@@ -109,7 +107,7 @@ static enum ability is_better_placed(const struct ability_state *s, const struct
 	if (p->abilities.sends == ABILITY_NO ||
 	    (p->abilities.sends == ABILITY_UNKNOWN && s->verdicts.sends == ABILITY_YES))
 		return ABILITY_NO;
-	return is_hidden && is_reachable ? ABILITY_YES : p->has_reverse_dns;
+	return abilities_are_hidden(s->verdicts) && is_reachable ? ABILITY_YES : p->has_reverse_dns;
 }
 
 /* Returns whether this server should leave sending to another (A5); unknown if a DNS lookup has failed.  If its mail
@@ -120,8 +118,7 @@ static enum ability gives_way(const struct ability_state *s, const struct abilit
 	const bool has_sent = evidence_s(s, r, EVIDENCE_GREETED) > 0;
 	enum ability answer = ABILITY_NO;
 
-	EACH_PEER(r, p)
-	{
+	ABILITY_EACH_PEER(r, p) {
 		const enum ability is_better = is_better_placed(s, p);
 
 		if (own == ABILITY_YES || is_better == ABILITY_NO || (has_sent && p->abilities.sends != ABILITY_YES))
@@ -143,8 +140,8 @@ static enum finding find_sends(struct ability_state *s, const struct ability_rou
 	enum probe_result result = PROBE_UNTRIED;
 	bool is_blocked = false;
 
-	EACH_PEER(r, p)
-	result = best_of(result, p->smtp);
+	ABILITY_EACH_PEER(r, p)
+		result = best_of(result, p->smtp);
 	note_probes(h, result, r->now_s);
 	if (way == ABILITY_YES)
 		return FINDING_NO;
@@ -154,9 +151,9 @@ static enum finding find_sends(struct ability_state *s, const struct ability_rou
 		return way == ABILITY_UNKNOWN && greeted_s == 0 ? FINDING_NONE : FINDING_YES;
 	if (bypassed_s > greeted_s && bypassed_s >= h->passed_s && bypassed_s > r->now_s - ABILITY_NO_KEPT_S)
 		return FINDING_NO;
-	EACH_PEER(r, p)
-	is_blocked |= p->smtp == PROBE_FAILED &&
-		      is_other_end_proven(s->verdicts.sends, h, p->abilities.accepts, p->report.connected_s);
+	ABILITY_EACH_PEER(r, p)
+		is_blocked |= p->smtp == PROBE_FAILED &&
+			      is_other_end_proven(s->verdicts.sends, h, p->abilities.accepts, p->report.connected_s);
 	if (greeted_s > bypassed_s && greeted_s > (is_blocked && h->passed_s ? h->failing_s : 0))
 		return FINDING_YES;
 	if (is_blocked)

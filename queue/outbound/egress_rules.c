@@ -5,7 +5,7 @@
 struct egress_standing egress_standing_of(struct abilities abilities, enum reverse_dns reverse)
 {
 	const bool is_proven = abilities.sends == ABILITY_YES;
-	const bool is_hidden = abilities.serves == ABILITY_NO && abilities.accepts != ABILITY_YES;
+	const bool is_hidden = abilities_are_hidden(abilities);
 	enum egress_rank rank = EGRESS_PLAIN;
 
 	if (abilities.sends == ABILITY_NO)

@@ -29,6 +29,11 @@ const char *ability_name(enum ability a)
 	return a == ABILITY_YES ? "yes" : a == ABILITY_NO ? "no" : "unknown";
 }
 
+bool abilities_are_hidden(struct abilities a)
+{
+	return a.serves == ABILITY_NO && a.accepts != ABILITY_YES;
+}
+
 static enum ability read_line(const struct record *r, const char *key)
 {
 	if (r && record_has(r, key, VIEW("yes")))

@@ -24,6 +24,9 @@ struct abilities {
 
 /* Returns "unknown", "yes" or "no", as in the record. */
 const char *ability_name(enum ability a);
+/* True if the server is behind a router or a firewall, and so probably has a home address: clients cannot reach it,
+ * and no sender is known to. */
+bool abilities_are_hidden(struct abilities a);
 /* Parses a server's record of the table `.dns-nodes`.  A missing record or line is unknown. */
 struct abilities abilities_of_record(const struct record *r);
 

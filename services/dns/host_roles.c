@@ -13,8 +13,7 @@ static enum zone_fitness judge_fitness(enum ability a, enum zone_fitness if_unkn
 /* By (R1) and (R2). */
 static void judge_host(struct zone_host *h, struct abilities a)
 {
-	const bool is_closed = a.serves == ABILITY_NO && a.accepts != ABILITY_YES;
-	const enum zone_fitness if_unknown = is_closed ? ZONE_UNPROVEN : ZONE_FIT;
+	const enum zone_fitness if_unknown = abilities_are_hidden(a) ? ZONE_UNPROVEN : ZONE_FIT;
 
 	h->takes_mail = h->takes_mail || a.accepts == ABILITY_YES || a.serves == ABILITY_YES;
 	h->fitness[ZONE_SERVER] = judge_fitness(a.serves, ZONE_FIT);

@@ -84,12 +84,12 @@ class HomeLine(SiteCase):
     def test_a_message_has_the_address_and_name_of_the_cloud(self):
         self.site.submit(self.office)
         self.assert_arrives_once()
-        self.assertIn("(sent through cloud.example.org)", self.office.cli("trace", BOB).stdout)
+        self.assertIn("(sent through cloud.example.org)", self.office.cli("trace", "--to", BOB).stdout)
 
     def test_send_test_names_the_server(self):
         shown = self.office.cli("send-test", BOB).stdout
         self.assertIn(f"{MX}:25 through cloud.example.org", shown)
-        self.assertIn("Sent through cloud.example.org: the remote server accepted", shown)
+        self.assertRegex(shown, "Sent: the remote server accepted .*\nIt left through cloud.example.org.")
         self.assert_arrives_once()
         self.assertIn("Sent: the remote server accepted", self.cloud.cli("send-test", BOB).stdout)
 

@@ -205,7 +205,7 @@ class NatSite:
             }}
             chain leaving {{ type nat hook postrouting priority srcnat; oifname "wire" masquerade
             }}
-            chain own {{ type filter hook input priority filter; iifname "wire" meta l4proto tcp {self.refusal}
+            chain own {{ type filter hook input priority filter; iifname "wire" ct state new meta l4proto tcp {self.refusal}
             }}
             chain passing {{ type filter hook forward priority filter
                 {"drop" if self.is_cut else ""}

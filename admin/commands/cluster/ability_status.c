@@ -51,7 +51,7 @@ static void put_way(struct buf *b, const char *verb, enum ability a, const struc
 
 static json_t *summarize(struct abilities a, const struct able_servers *able)
 {
-	const bool is_hidden = a.accepts == ABILITY_NO && a.serves == ABILITY_NO && able->accepting.len > 0;
+	const bool needs_no_port = a.accepts == ABILITY_NO && a.serves == ABILITY_NO && able->accepting.len > 0;
 	const bool has_one_way =
 		a.accepts == a.sends &&
 		(a.accepts != ABILITY_NO || view_equal(buf_view(&able->accepting), buf_view(&able->sending)));
@@ -61,11 +61,11 @@ static json_t *summarize(struct abilities a, const struct able_servers *able)
 	if (a.accepts == ABILITY_UNKNOWN && a.serves == ABILITY_UNKNOWN && a.sends == ABILITY_UNKNOWN)
 		return json_null();
 	buf_init(&b, SIZE_MAX);
-	buf_puts(&b, is_hidden ? "needs no open port; " : "");
+	buf_puts(&b, needs_no_port ? "needs no open port; " : "");
 	put_way(&b, has_one_way ? "mail comes and goes" : "mail comes", a.accepts, &able->accepting);
 	if (!has_one_way)
 		put_way(&b, ", and goes", a.sends, &able->sending);
-	if (a.sends == ABILITY_NO && !is_hidden)
+	if (a.sends == ABILITY_NO && !needs_no_port)
 		buf_puts(&b, "; to send directly, it needs outbound port 25 and reverse DNS for its name");
 	text = json_make_text(buf_view(&b));
 	buf_finish(&b);

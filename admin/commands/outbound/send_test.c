@@ -269,9 +269,10 @@ static int tell_result(struct trial *t)
 	if (r->state == QUEUE_SENT) {
 		command_out(
 			t->ctx,
-			"Sent%s%.*s: %s accepted the message.  If it does not arrive, check the recipient's spam folder.\n",
-			r->through.len > 0 ? " through " : "", VIEW_FMT(r->through),
+			"Sent: %s accepted the message.  If it does not arrive, check the recipient's spam folder.\n",
 			view_equal(r->route, ROUTE_DIRECT) ? "the remote server" : "the relay");
+		if (r->through.len > 0)
+			command_out(t->ctx, "It left through %.*s.\n", VIEW_FMT(r->through));
 		return COMMAND_DONE;
 	}
 	reason_find(r->answer, r->stage, r->route, &why);
