@@ -1,5 +1,6 @@
 #include "admin/backup/omit_transient.h"
 
+#include "objstore/run.h"
 #include "queue/transient.h"
 
 #include "lib/base/banned.h"
@@ -21,6 +22,16 @@ static void add_entry(void *ctx, struct view table, struct view id, size_t index
 	ids->at[ids->n++] = (struct entry_id){ arena_copy(&ids->arena, table), arena_copy(&ids->arena, id) };
 }
 
+/* The account's next changes get the same stamps as the removals.  So these need a run of their own, or a recovered
+ * server would count those changes as seen.  It is dated before the present run, since a later one suggests a clone. */
+static struct run_start side_run(struct objstore *store)
+{
+	const struct store_run run = objstore_run(store);
+	const uint64_t other_bits = ~run.id % (UINT64_C(1) << RUN_RANDOM_BITS);
+
+	return (struct run_start){ .id = (uint64_t)(run.began_ms - 1) << RUN_RANDOM_BITS | other_bits };
+}
+
 static struct op *create_removal(struct node_host *host, struct entry_id id)
 {
 	struct op *op = op_create_record(id.table, id.name, VIEW_NONE);
@@ -30,6 +41,7 @@ static struct op *create_removal(struct node_host *host, struct entry_id id)
 	op->author = VIEW("posthorn");
 	op->node = view_str(host->name);
 	op->lane = op->writer = directory_lane(d, identity_id(host->identity));
+	op->run = side_run(host->store);
 	directory_unref(&d);
 	return op;
 }

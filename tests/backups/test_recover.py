@@ -43,10 +43,10 @@ def subjects(node, user=ADA):
     return sorted(node.names(user).values())
 
 
-def submit(node, subject):
+def submit(node, subject, *options):
     with smtplib.SMTP("127.0.0.1", node.port["submission"]) as client:
         client.login(ADA, PASSWORDS[ADA])
-        client.sendmail(ADA, ["far@example.net"], f"From: {ADA}\r\nSubject: {subject}\r\n\r\nHello.\r\n")
+        client.sendmail(ADA, ["far@example.net"], f"From: {ADA}\r\nSubject: {subject}\r\n\r\nHello.\r\n", options)
 
 
 def saved_records(node):
@@ -298,6 +298,8 @@ class Laptops(Site):
         self.north.deliver(message("after"))
         until("the laptop gets new mail", lambda: "after" in subjects(thin))
         until(lambda: f"it has returned: {step(self.north, 'laptops')}", lambda: step(self.north, "laptops")[0])
+        for node in (self.north, thin):
+            self.wait_for_mail(node, ["Mail could not be recovered", "after"])
 
     def test_a_sealed_user_with_queued_mail_loses_nothing(self):
         """The backup has a state of the account that no node ever had: one without the queued message."""
@@ -305,16 +307,25 @@ class Laptops(Site):
         seal(self.north)
         laptop = self.add_laptop("laptop")
         self.north.deliver(message("old"))
-        submit(self.north, "on its way")
+        submit(self.north, "on its way", "HOLDFOR=3600")  # so that the flag is the account's next change
+        until("the Outbox has it", lambda: laptop.messages(ADA, "Outbox"))
         self.back_up()
+        with self.north.imap() as client:
+            client.select()
+            client.store("1", "+FLAGS", r"\Flagged")
         self.north.deliver(message("newer"))
         self.wait_for_mail(laptop, ["old", "newer"])
+        laptop.stop()
         lose(self.north)
         recover(self.north, self.place)
         self.north.start()
         self.north.deliver(message("after"))
+        laptop.start()
         for node in (self.north, laptop):
             self.wait_for_mail(node, ["old", "newer", "after"])
+            with node.imap() as client:
+                client.select()
+                self.assertEqual(client.search(None, "FLAGGED")[1], [b"1"])
 
     def test_no_node_can_read_what_is_saved_and_no_laptop_gets_it(self):
         self.begin("north", settings="# a secret remark\n")
