@@ -67,7 +67,7 @@ static enum fail count_home(struct checking *c, const struct oid *head, struct f
 		struct mailbox *m;
 
 		f = home_mailbox(home, &c->then, i, &m, why);
-		if (f == FAIL_NONE)
+		if (f == FAIL_NONE && i < home_mailboxes(home, ONLY_MAIL))
 			c->messages += mailbox_info(m)->messages;
 	}
 	home_unref(&home);
