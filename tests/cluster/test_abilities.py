@@ -33,7 +33,7 @@ def errors(member):
 
 class SiteCase(unittest.TestCase):
     def open_site(self, **more):
-        self.later = self.enterContext(Later())
+        self.later = self.enterContext(Later(waits=True))
         self.site = self.enterContext(NatSite(drops=False, serve_env=self.later.env, settings="log = debug\n", **more))
         self.cloud, self.office = self.site.cloud, self.site.office
 
