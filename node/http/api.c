@@ -8,6 +8,7 @@
 #include "node/http/cors.h"
 #include "node/http/credentials.h"
 #include "node/http/failover.h"
+#include "node/http/page_sso.h"
 #include "node/http/relay.h"
 #include "node/http/web_user.h"
 
@@ -321,6 +322,20 @@ void api_put_error(struct page_answer *out, unsigned status, const char *text)
 {
 	out->status = status;
 	api_put(out, json_pack("{s:o}", "error", api_sentence(text)));
+}
+
+void api_put_login_offer(struct node *n, struct page_answer *out)
+{
+	json_t *json = json_pack("{s:o}", "error", api_sentence(API_NO_SESSION));
+	struct directory *dir = node_directory(n);
+	struct directory_node me;
+
+	if (directory_node(dir, &n->id, &me) && me.left)
+		(void)json_object_set_new(json, "left", json_true());
+	directory_unref(&dir);
+	page_sso_describe(n, json);
+	out->status = 401;
+	api_put(out, json);
 }
 
 void api_answer_now(struct http_exchange *x, unsigned status, json_t *json)

@@ -96,6 +96,8 @@ void api_answer_now(struct http_exchange *x, unsigned status, json_t *json);
 void api_refuse(struct http_exchange *x, unsigned status, const char *text);
 /* Sets the response to {"error": …}, in a `make` function (page_answer_later). */
 void api_put_error(struct page_answer *out, unsigned status, const char *text);
+/* Answers 401, with what the login page has to show. */
+void api_put_login_offer(struct node *n, struct page_answer *out);
 /* Sets the response to `json`, taking its reference. */
 void api_put(struct page_answer *out, json_t *json);
 

@@ -215,7 +215,7 @@ static void make_run(struct node *n, struct api_call *call, struct page_answer *
 	struct run r = { .node = n, .call = call, .person = &person };
 
 	if (!web_user_find(n, call->cookie, &person)) {
-		api_put_error(out, 401, API_NO_SESSION);
+		api_put_login_offer(n, out);
 		return;
 	}
 	buf_init(&r.io.output, API_ANSWER_MAX);

@@ -71,15 +71,6 @@ static void put_user(struct node *n, const struct api_call *call, const struct w
 		api_put_error(out, 401, API_NO_SESSION);
 }
 
-static void put_login_offer(struct node *n, struct page_answer *out)
-{
-	json_t *json = json_pack("{s:o}", "error", api_sentence(API_NO_SESSION));
-
-	page_sso_describe(n, json);
-	out->status = 401;
-	api_put(out, json);
-}
-
 static void make_me(struct node *n, struct api_call *call, struct page_answer *out)
 {
 	struct web_user user;
@@ -87,7 +78,7 @@ static void make_me(struct node *n, struct api_call *call, struct page_answer *o
 	json_t *json;
 
 	if (!web_user_find_by_token(n, call->token, call->cookie, &user)) {
-		put_login_offer(n, out);
+		api_put_login_offer(n, out);
 		return;
 	}
 	buf_init(&token, SIZE_MAX);

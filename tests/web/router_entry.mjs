@@ -8,7 +8,7 @@ await browse(async (page) => {
   await open(page, 'nodes');
   await section.getByText('missing', { exact: true }).waitFor();
   await check(page, 'a missing router entry');
-  if (facts.picture) await page.screenshot({ path: facts.picture, fullPage: true });
+  await page.getByText('Sends no mail directly').waitFor();
   await please(`enter with ${(await fact(page, 'Lines for dnsmasq').locator('code').allInnerTexts()).join(' with ')}`);
   await section.getByText('correct', { exact: true }).waitFor();
 

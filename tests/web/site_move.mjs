@@ -25,5 +25,10 @@ await browse(async (page) => {
   await check(page, 'a move that waits');
   await press(current, 'Skip this step…');
   await press(dialog, 'Skip');
+  await page.getByText('This server has left the cluster.').waitFor();
+
+  await page.goto(facts.successor);
+  await login(page);
+  await open(page, 'move');
   await page.getByText('The site has moved to south.example.org').waitFor();
 });

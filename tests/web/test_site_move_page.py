@@ -24,6 +24,6 @@ class SiteMove(unittest.TestCase):
             south.start()
             south.cli("cluster", "join", "--address", cluster.address(north, south), token)
 
-        Flow("site_move", url_of(north), address=cluster.address(south, north)).run(join=join)
+        Flow("site_move", url_of(north), address=cluster.address(south, north), successor=url_of(south)).run(join=join)
         self.assertEqual(south.links(), {})
         self.assertIn("hello", south.names().values())

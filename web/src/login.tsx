@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ActionButton, Checkbox, Field, Form, type FormValues, valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
-import { login, post, RequestError, ssoLabel } from './node.ts';
+import { hasLeft, login, post, RequestError, ssoLabel } from './node.ts';
 import { ErrorMessage } from './notices.tsx';
 import { Page } from './page.tsx';
 import { hasProviderSession, leaveForProvider, type PendingLogin, pendingLogin, ssoError, ssoUrl } from './sso.ts';
@@ -98,6 +98,16 @@ function SecondFactor({ credentials, hasCode, hasPasskey }: PendingLogin): JSX.E
   );
 }
 
+/* This is also where a move ends, for an administrator who has followed it on the old server. */
+function Departure(): JSX.Element | null {
+  if (!hasLeft.use()) return null;
+  return (
+    <p class="card" role="status">
+      {t('This server has left the cluster. If the site was being moved, the move is complete. Log in at another server.')}
+    </p>
+  );
+}
+
 export function Login(): JSX.Element {
   const pending = pendingLogin.use();
 
@@ -158,6 +168,7 @@ function FirstFactor(): JSX.Element {
     <main class="login page" ref={page}>
       <img class="logo" src="icon.svg" alt="" />
       <Page title={t('Log in')} lead={t('Your mail at {host}', { host: location.hostname })}>
+        <Departure />
         <SingleSignOn start={() => leaveForProvider({ remember: input('remember')?.checked })} />
         {partial && (
           <p class="card" role="alert">

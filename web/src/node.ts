@@ -44,6 +44,8 @@ export const unreachable = observable(false);
 export const offline = observable(!navigator.onLine);
 /* The identity provider's label, which may be empty; undefined without single sign-on. */
 export const ssoLabel = observable<string | undefined>(undefined);
+/* The node has left its cluster. */
+export const hasLeft = observable(false);
 /* A ticket from single sign-on, which stands in for the current password. */
 export const confirmation = observable<string | undefined>(undefined);
 
@@ -117,6 +119,7 @@ export async function post<T>(path: string, request: object): Promise<T> {
   unreachable.set(answer === null && response.status >= 502);
   if (path === 'me' && (response.ok || response.status === 401)) ssoLabel.set(answer?.sso);
   if (response.ok && answer !== null) return answer;
+  if (response.status === 401 && answer?.left) hasLeft.set(true);
   if (response.status === 401 && path !== 'login') noteUnauthorized();
   throw await httpError(response.status, answer ?? {});
 }

@@ -42,3 +42,8 @@ export function nodeRefusal(text: string, type = '', tidy = (line: string) => li
 
   return withLocalTimes(text.split('\n').map(sentence).join('\n'));
 }
+
+/* Makes a sentence of a phrase.  A name or a path at the start keeps its case. */
+export function asSentence(phrase: string): string {
+  return `${phrase.replace(/^(?!\S*[@._]\w)./, (first) => first.toUpperCase())}.`;
+}

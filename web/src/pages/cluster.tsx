@@ -10,7 +10,7 @@ import { RequestError, run, useCommand } from '../node.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { Await, Page } from '../page.tsx';
 import { PlainTable } from '../table.tsx';
-import { hasAbilities, ServerAbilities } from './cluster_abilities.tsx';
+import { ServerAbilities } from './cluster_abilities.tsx';
 import { backlogText, Diagram, linkState } from './cluster_diagram.tsx';
 import { Drill } from './cluster_drill.tsx';
 import { departureWarnings } from './cluster_move.tsx';
@@ -32,11 +32,12 @@ function addressOf({ link, addresses }: ClusterNode): string {
   return link?.address || addresses?.[0] || '';
 }
 
-function Name({ node: { name, users } }: { node: ClusterNode }): JSX.Element {
+function Name({ node: { name, users, abilities } }: { node: ClusterNode }): JSX.Element {
   return (
     <>
       <span class="unbroken">{name}</span>
       {users && <div class="quiet">{t('holds only {users}', { users: join(users) })}</div>}
+      {abilities && <ServerAbilities abilities={abilities} />}
     </>
   );
 }
@@ -149,7 +150,6 @@ function Nodes({
               </div>
             ),
           },
-          ...(nodes.some(hasAbilities) ? [{ label: t('Internet'), cell: (node: ClusterNode) => <ServerAbilities node={node} /> }] : []),
           {
             label: t('Health'),
             cell: (node) => (

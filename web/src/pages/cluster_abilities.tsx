@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 
 import { t } from '../i18n.ts';
-import type { Abilities, Ability, ClusterNode } from './types.ts';
+import type { Abilities, Ability } from './types.ts';
 
 const KINDS = ['accepts', 'sends', 'serves'] as const;
 
@@ -14,20 +14,16 @@ function abilityText(kind: keyof Abilities, ability: Ability): string {
   }[kind][ability];
 }
 
-/* False for a laptop, a single server, and servers on private addresses. */
-export function hasAbilities({ abilities }: ClusterNode): boolean {
-  return KINDS.some((kind) => abilities && abilities[kind] !== 'unknown');
-}
-
-export function ServerAbilities({ node: { abilities } }: { node: ClusterNode }): JSX.Element {
+/* A single server, and servers on private addresses, have no verdicts to show. */
+export function ServerAbilities({ abilities }: { abilities: Abilities }): JSX.Element | null {
+  if (KINDS.every((kind) => abilities[kind] === 'unknown')) return null;
   return (
-    <div>
-      {abilities &&
-        KINDS.map((kind) => (
-          <div key={kind} class={abilities[kind] === 'yes' ? 'unbroken' : 'quiet unbroken'}>
-            {abilityText(kind, abilities[kind])}
-          </div>
-        ))}
-    </div>
+    <>
+      {KINDS.map((kind) => (
+        <div key={kind} class="quiet">
+          <small>{abilityText(kind, abilities[kind])}</small>
+        </div>
+      ))}
+    </>
   );
 }

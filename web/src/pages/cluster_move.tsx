@@ -9,7 +9,7 @@ import { ActionButton, Checkbox, Copyable, Field, Form, type FormValues } from '
 import { t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 import { read, run, useCommand, useQuery } from '../node.ts';
-import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
+import { asSentence, loadNodeTexts, nodePhrase } from '../node_texts.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { Await, Page } from '../page.tsx';
 import { PlainTable } from '../table.tsx';
@@ -67,9 +67,8 @@ function titleOf(step: string): string {
   return titles[step] ?? step;
 }
 
-/* A name at the start keeps its case. */
 function sentence(text: string): string {
-  return `${nodePhrase(text).replace(/^(?!\S*[@._]\w)./, (first) => first.toUpperCase())}.`;
+  return asSentence(nodePhrase(text));
 }
 
 /* Returns what the site would lose with a node, for the dialog of `cluster leave` or `cluster remove`.  That dialog counts the
@@ -168,7 +167,8 @@ async function skip({ name }: Step, change: Change): Promise<void> {
 async function cancel(change: Change): Promise<void> {
   const text = t('All servers stay in the cluster. If you have changed DNS records yourself, check them afterwards.');
 
-  if (!(await showDialog({ title: t('Cancel the move?'), text, yes: t('Cancel the move'), no: t('Back'), isSafe: true }))) return;
+  if (!(await showDialog({ title: t('Cancel the move?'), text, yes: t('Cancel the move'), no: t('Back'), isSafe: true })))
+    return;
   await change('--cancel');
   showToast(t('The move was cancelled.'));
 }
@@ -260,7 +260,9 @@ export function SiteMove({ person }: PageProps): JSX.Element {
       <Await of={status}>
         {(move) => (
           <>
-            {move.state === 'running' && <Running move={move} isHere={move.from === person.node} token={token} change={change} />}
+            {move.state === 'running' && (
+              <Running move={move} isHere={move.from === person.node} token={token} change={change} />
+            )}
             {move.state === 'done' && <Ended move={move} />}
             {move.notes.map((note) => (
               <p key={note} class="quiet">

@@ -8,6 +8,7 @@ import { ActionButton } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 import { run, useCommand } from '../node.ts';
+import { asSentence } from '../node_texts.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { Await, Page, pageUrl, Section } from '../page.tsx';
 import { usePolling } from './commands.tsx';
@@ -80,7 +81,7 @@ function Sentences({ texts }: { texts: string[] }): JSX.Element {
   return (
     <ul>
       {texts.map((problem) => (
-        <li key={problem}>{withLanguages(`${problemText({ problem, name: '' })}.`)}</li>
+        <li key={problem}>{withLanguages(asSentence(problemText({ problem, name: '' })))}</li>
       ))}
     </ul>
   );

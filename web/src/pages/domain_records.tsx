@@ -80,7 +80,8 @@ function RecordTable({ records, domain }: { records: DnsRecord[]; domain: string
   ] as const;
   const [[shown, title, lead], show] = useState<(typeof groups)[number]>(groups[0]);
   // A stale record needs attention, so it stands with the required ones.
-  const of = (name: string): DnsRecord[] => records.filter(({ group, state }) => (state === 'stale' ? 'needed' : group) === name);
+  const of = (name: string): DnsRecord[] =>
+    records.filter(({ group, state }) => (state === 'stale' ? 'needed' : group) === name);
   const progress = (some: DnsRecord[]): string =>
     t('{part} of {total}', { part: some.filter(({ state }) => state === 'right').length, total: some.length });
 

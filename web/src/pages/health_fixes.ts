@@ -103,10 +103,7 @@ function storageFixes(): Row[] {
         advice: t('Nodes delete nothing. Prune old backups from another host, as the manual describes.'),
       },
     ],
-    [
-      ['recovery-unfinished'],
-      { path: ['recovery'], label: t('Finish the recovery'), advice: t('See which steps remain.') },
-    ],
+    [['recovery-unfinished'], { path: ['recovery'], label: t('Finish the recovery'), advice: t('See which steps remain.') }],
     [
       ['account-missing'],
       {

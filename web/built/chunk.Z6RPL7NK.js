@@ -1,3 +1,0 @@
-import{e as o,i as d,m as a}from"./chunk.QPLWVUNS.js";var l=/\u2066([^\u2069]*)\u2069/;function g(n){return o==="en"?n:`⁦${n}⁩`}function c(n){return n.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g,t=>Date.parse(t)?a(t):t)}var r;async function m(){r??=await import("./node_catalogue.OLGOXUQ3.js").then(({loadTranslator:n})=>n()).catch(()=>{})}function x(n,t=""){return c(r?.(n)??[r?.(t),g(n)].filter(Boolean).join(": "))}function h(n,t="",s=i=>i){function i(e){let u=r?.(e);return u?`${u}.`:o==="en"?s(e):[r?.(t)?.concat("."),e&&d("The server reports: {text}",{text:g(s(e))})].join(" ").trim()}return c(n.split(`
-`).map(i).join(`
-`))}export{l as a,g as b,m as c,x as d,h as e};

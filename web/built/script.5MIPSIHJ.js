@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.3U77BYQU.js";import"./chunk.YMRVYPFI.js";import"./chunk.Z6RPL7NK.js";import"./chunk.4KLMDKWC.js";import"./chunk.QPLWVUNS.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.7TKAK5DT.js";import"./chunk.WOEIIAWC.js";import"./chunk.4M3L7X5B.js";import"./chunk.YMRVYPFI.js";import"./chunk.Z6RPL7NK.js";import"./chunk.4KLMDKWC.js";import"./chunk.QPLWVUNS.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.NWQ2RDEE.js";import"./chunk.EV5HGKFD.js";import"./chunk.6DH5DUBF.js";import"./chunk.3PDEMVGT.js";import"./chunk.SOQUFMSK.js";import"./chunk.4M3L7X5B.js";import"./chunk.YMRVYPFI.js";import"./chunk.Z6RPL7NK.js";import"./chunk.4KLMDKWC.js";import"./chunk.QPLWVUNS.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
