@@ -210,7 +210,8 @@ class OneServer(Site):
         self.back_up()
         lose(north)
         north.conf.write_text('name = "other.example.org"\n')
-        self.assertIn("names this node other.example.org, not north.example.org", recover(north, self.place, check=False).stderr)
+        self.assertIn("names this node other.example.org, not north.example.org",
+                      recover(north, self.place, check=False).stderr)
         https_port = north.port.pop("https")
         north.write_conf()
         said = recover(north, self.place).stdout
@@ -477,8 +478,8 @@ class AnotherHost(PublicSite):
         smtplib.SMTP(SPARE, 25).quit()
         with self.assertRaises(ConnectionRefusedError):
             smtplib.LMTP(SPARE, 24)
-        until("the other nodes are told the new address", lambda: ["north.example.org:2525"] ==
-              json.loads(north.cli("cluster", "status", "--json", check=False).stdout)["nodes"][0]["addresses"])
+        until("the other nodes are told the new address", lambda: json.loads(north.cli(
+            "cluster", "status", "--json", check=False).stdout)["nodes"][0]["addresses"] == ["north.example.org:2525"])
 
         self.assertEqual(step(north, "files"), (False, [f"the file {gone}/secret of the setting oauth.secret is missing"]))
         gone.mkdir()
@@ -491,4 +492,5 @@ class AnotherHost(PublicSite):
         until(lambda: f"the old address is noticed: {step(north, 'dns')}",
               lambda: f"north.example.org leads to {old}, which is not this host" in step(north, "dns")[1])
         self.outside.publish("example.org", f"north A {SPARE}\nmail A {SPARE}\n@ MX 10 north\n")
-        until("the new address is noticed", lambda: f"north.example.org leads to this host, at {SPARE}" in step(north, "dns")[1])
+        until("the new address is noticed",
+              lambda: f"north.example.org leads to this host, at {SPARE}" in step(north, "dns")[1])

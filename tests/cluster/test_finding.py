@@ -189,7 +189,8 @@ class OldAddress(SiteCase):
                 for _ in range(20):  # attempts to link with `first` fail in the handshake
                     plain = listener.accept()[0]
                     plain.settimeout(CLIENT_S)
-                    with contextlib.suppress(ssl.SSLError, ConnectionError), context.wrap_socket(plain, server_side=True) as tls:
+                    with (contextlib.suppress(ssl.SSLError, ConnectionError),
+                          context.wrap_socket(plain, server_side=True) as tls):
                         tls.sendall(frame(b"v", "".join(f"{each}\n" for each in vouchers).encode()))
                         answer = tls.recv(1)
                         self.laptop.stop()

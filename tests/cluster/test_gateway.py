@@ -217,12 +217,14 @@ class Clients(Site):
         jmap = Client(self.cloud)
         upload = jmap.fetch(f"/jmap/upload/{jmap.account}", marked_message("uploaded", ADA, size=300_000), "message/rfc822")
         inbox = jmap.call("Mailbox/query", filter={"role": "inbox"})["ids"][0]
-        imported = jmap.call("Email/import", emails={"a": {"blobId": json.loads(upload)["blobId"], "mailboxIds": {inbox: True}}})
+        imported = jmap.call("Email/import",
+                             emails={"a": {"blobId": json.loads(upload)["blobId"], "mailboxIds": {inbox: True}}})
         self.assertIn("a", imported["created"])
 
         browser = Browser(self.cloud)
         self.assertEqual(browser.post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})[0], 200)
-        call = ["Email/get", {"accountId": jmap.account, "ids": [imported["created"]["a"]["id"]], "properties": ["subject"]}, "0"]
+        call = ["Email/get", {"accountId": jmap.account, "ids": [imported["created"]["a"]["id"]],
+                              "properties": ["subject"]}, "0"]
         answer = browser.post("/jmap/api", {"using": USING, "methodCalls": [call]})[1]
         self.assertEqual(answer["methodResponses"][0][1]["list"][0]["subject"], marker("uploaded", "subject"))
 

@@ -71,7 +71,8 @@ class Published(unittest.TestCase):
         self.assertEqual(self.announced(), ({CLOUD_NAME}, {CLOUD}, {"mx"}))
         for node in (self.cloud, self.office):
             code, entries = check(node)
-            self.assertEqual((code, [entry for entry in entries if entry["state"] != "right" and entry["type"] != "TLSA"]), (0, []))
+            self.assertEqual((code, [entry for entry in entries if entry["state"] != "right" and entry["type"] != "TLSA"]),
+                             (0, []))
             self.assertNotRegex(str(entries), "office|203")
             self.assertNotRegex(node.log(), f"dns-published.*(office|{ROUTER})")  # not even before the verdict
 
@@ -162,7 +163,8 @@ class ByHand(unittest.TestCase):
         self.assertEqual([(entry["state"], entry["value"]) for entry in check(self.office)[1] if entry["name"] == SHARED],
                          [("right", OFFICE)])
         errors, notes = self.drill(self.office)
-        self.assertEqual((errors, [note.split(";")[0] for note in notes]), (expected, [f"the local router answers for {SHARED}"]))
+        self.assertEqual((errors, [note.split(";")[0] for note in notes]),
+                         (expected, [f"the local router answers for {SHARED}"]))
 
 
 class AcmeMember(SiteMember):

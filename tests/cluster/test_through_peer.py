@@ -301,7 +301,8 @@ class Kills(SiteCase):
         self.restart(member)
         self.site.submit(self.office, "the next")
         self.mx.wait(2)
-        until("only the first is queued", lambda: [to["state"] for to in queued(self.office) + queued(self.cloud)] == ["dot"] * 2)
+        until("only the first is queued",
+              lambda: [to["state"] for to in queued(self.office) + queued(self.cloud)] == ["dot"] * 2)
         self.assertEqual(list(self.mx.copies().values()), [1, 1])
 
     def test_the_cloud_is_killed_after_the_dot(self):

@@ -49,7 +49,8 @@ class OfficeReader(Reader):
         until("the office has its certificate", seconds=240,
               condition=lambda: '"certified": true' in office.run("posthorn status --json", check=False).stdout)
         self.dnsmasq.restart(*(line for line in as_lines("".join(self.outputs)) if re.fullmatch(r"[\w-]+=\S+", line)))
-        until("the entry is right", lambda: f"{SHARED} at {OFFICE} (right)" in office.run("posthorn status", check=False).stdout)
+        until("the entry is right",
+              lambda: f"{SHARED} at {OFFICE} (right)" in office.run("posthorn status", check=False).stdout)
         self.await_in_office("Re:")
 
     def await_in_office(self, word):
