@@ -373,7 +373,7 @@ static void look(void *ctx)
 /* True for a program on this host, or a device on its IPv6 network: neither has passed the firewall. */
 static bool is_neighbour(struct view address, int fd)
 {
-	struct sockaddr_storage local;
+	struct sockaddr_storage local = {};
 	socklen_t len = sizeof(local);
 	const struct in6_addr *ipv6 = &((struct sockaddr_in6 *)&local)->sin6_addr;
 
