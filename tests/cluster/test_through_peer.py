@@ -4,14 +4,17 @@ import base64
 import http.server
 import json
 import os
+import shutil
 import smtplib
 import struct
+import subprocess
 import threading
 import unittest
 
 import namespaces
 from case import ADA, CLIENT_S, message
 from nodes import Cluster, Member, until
+from support.clock_offset import Later
 from support.internet import Outside, Web
 from support.nat_site import BOB, CLOUD, MX, OFFICE_REVERSE, RECORDS, ROUTER, ROUTER_INSIDE, ZONES, NatSite
 from support.node_key import dial_as
@@ -19,6 +22,7 @@ from support.relay import Halt, Relay
 
 FROM_CLOUD = (CLOUD, "cloud.example.org")
 LINK_IS_DOWN = "waiting to be sent through cloud.example.org: the link is down"
+YEAR_S = 365 * 86400
 NAMED_OFFICE = {"example.org": f"{RECORDS}office A {ROUTER}\n", OFFICE_REVERSE: "100 PTR office.example.org.\n"}
 
 
@@ -269,6 +273,38 @@ class Removal(SiteCase):
         self.office.cli("queue", "retry", "--deferred")
         self.mx.wait(1)
         self.assertEqual(self.mx.origins, [(ROUTER, "office.example.org")])
+
+
+class Mishaps(SiteCase):
+    def test_a_clock_that_was_a_year_off_changes_nothing(self):
+        later = self.enterContext(Later())
+        self.start(joins=False)
+        self.office.serve_env = self.office.serve_env | later.env
+        self.site.join()
+        for n, wrong_s in enumerate((YEAR_S, -YEAR_S, 0), 1):
+            later.set_wrong(wrong_s)
+            self.site.submit(self.office, f"number {n}")
+            self.assert_arrives_once(n)
+            self.site.await_abilities(self.office, accepts="no", serves="no", sends="no")
+
+    def test_an_office_from_an_old_image_sends_nothing_again(self):
+        self.start()
+        self.cloud.stop()
+        self.site.submit(self.office)
+        await_status(self.office, LINK_IS_DOWN)
+        self.office.stop()
+        image = self.office.folder / "image"
+        subprocess.run(["cp", "-a", self.office.data, image], check=True)
+        self.cloud.start()
+        self.office.start()
+        self.assert_arrives_once()
+
+        self.office.stop()
+        shutil.rmtree(self.office.data)
+        image.rename(self.office.data)
+        self.office.start()
+        self.site.submit(self.office, "the next")
+        self.assert_arrives_once(2)
 
 
 class Kills(SiteCase):
