@@ -130,6 +130,14 @@ static enum ability gives_way(const struct ability_state *s, const struct abilit
 	return answer;
 }
 
+/* A server with `sends no` sends nothing that could disprove it.  So a peer's `accepts yes`, which may be a week out of
+ * date, counts only while its port is being reached. */
+static bool is_blocked_toward(const struct ability_state *s, const struct ability_peer *p, int64_t now_s)
+{
+	return p->smtp == PROBE_FAILED && p->report.connected_s > now_s - ABILITY_NO_KEPT_S &&
+	       is_other_end_proven(s->verdicts.sends, &s->sends, p->abilities.accepts, p->report.connected_s);
+}
+
 /* The peers' port 25 stands in for the receivers', so a port that was opened shows without any mail leaving. */
 static enum finding find_sends(struct ability_state *s, const struct ability_round *r)
 {
@@ -152,8 +160,7 @@ static enum finding find_sends(struct ability_state *s, const struct ability_rou
 	if (bypassed_s > greeted_s && bypassed_s >= h->passed_s && bypassed_s > r->now_s - ABILITY_NO_KEPT_S)
 		return FINDING_NO;
 	ABILITY_EACH_PEER(r, p)
-		is_blocked |= p->smtp == PROBE_FAILED &&
-			      is_other_end_proven(s->verdicts.sends, h, p->abilities.accepts, p->report.connected_s);
+		is_blocked |= is_blocked_toward(s, p, r->now_s);
 	if (greeted_s > bypassed_s && greeted_s > (is_blocked && h->passed_s ? h->failing_s : 0))
 		return FINDING_YES;
 	if (is_blocked)

@@ -368,11 +368,13 @@ static void exchange_mail(struct sim_pair *p)
 	send_mail(p, &p->b, &p->a);
 }
 
-static void check_blameless(const struct sim_server *s, uint64_t seed)
+/* A server that has only port 25 open looks closed to one that cannot reach that port, until a sender connects. */
+static void check_blameless(const struct sim_server *s, const struct sim_server *other, uint64_t seed)
 {
 	const struct abilities v = s->state.verdicts;
+	const bool looks_closed = !s->imap_in && !s->peers_in && !other->smtp_out;
 
-	if ((v.accepts == NO && s->smtp_in) || (v.serves == NO && s->imap_in) ||
+	if ((v.accepts == NO && s->smtp_in && !looks_closed) || (v.serves == NO && s->imap_in) ||
 	    (v.sends == NO && s->smtp_out && s->has_reverse_dns))
 		fail_msg("seed %llu: a server is denied an ability that it has", (unsigned long long)seed);
 }
@@ -382,7 +384,7 @@ static void check_recognized(const struct sim_server *s, const struct sim_server
 	const struct abilities v = s->state.verdicts;
 	const bool should_send = s->smtp_out && s->has_reverse_dns;
 
-	check_blameless(s, seed);
+	check_blameless(s, other, seed);
 	if ((s->smtp_in && v.accepts != YES) || (s->imap_in && v.serves != YES) || (should_send && v.sends != YES))
 		fail_msg("seed %llu: an ability is not recognized", (unsigned long long)seed);
 	if (!should_send && other->smtp_out && other->has_reverse_dns && v.sends != NO)
@@ -396,18 +398,19 @@ static void run_at_random(struct rng *r, struct sim_pair *p, bool checks, uint64
 {
 	for (unsigned step = 0; step < 40; step++) {
 		struct sim_server *s = toss(r) ? &p->a : &p->b;
+		struct sim_server *other = s == &p->a ? &p->b : &p->a;
 		const uint64_t event = rng_below(r, 8);
 
 		if (event == 0)
 			receive_mail(p, s);
 		else if (event == 1)
-			send_mail(p, s, s == &p->a ? &p->b : &p->a);
+			send_mail(p, s, other);
 		else if (event == 2)
 			restart(s);
 		else
 			run_rounds(p, 1);
 		if (checks)
-			check_blameless(s, seed);
+			check_blameless(s, other, seed);
 	}
 }
 
