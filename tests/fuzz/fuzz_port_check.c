@@ -42,8 +42,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	line = view_cut(&replies, '\n');
 	(void)snprintf(service, sizeof(service), "%.*s", VIEW_FMT(line));
 	server = -1;
-	result = port_check(NULL, &to, service, VIEW("mail.example.org"));
+	result = port_check(&(struct dial_policy){ .cancel_fd = -1 }, &to, service, VIEW("mail.example.org"));
 	assert(json_object_get(result, "error"));
+	(void)json_object_del(result, "replied");
 	json_object_foreach(result, key, text)
 		assert(json_is_string(text) && strlen(json_string_value(text)) == json_string_length(text));
 	json_decref(result);
