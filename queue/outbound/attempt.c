@@ -10,6 +10,7 @@
 #include "mailbox/table.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/archive_copy.h"
+#include "queue/outbound/egress.h"
 #include "queue/outbound/liveness.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/local_sender.h"
@@ -260,12 +261,14 @@ static struct view through_of(const struct trying *t, const struct smtp_client_r
 	return t->is_inside || answer_awaits_server(view_str(r->reply)) ? VIEW_NONE : t->way.through;
 }
 
-/* Mail that awaits a link needs no retry: the scanner resumes it. */
+/* Mail that awaits a link needs no retry: the scanner resumes it.  But an office loses its DNS with its uplink, up to a
+ * minute before the link counts as down. */
 static bool is_retried_quickly(const struct trying *t, const struct queue_recipient *r)
 {
-	const bool has_call_failed = answer_awaits_server(r->answer) && !queue_awaits_link(r);
+	const bool may_be_offline =
+		answer_awaits_server(r->answer) || (t->way.has_dns_failed && egress_is_unable(t->env->node.host));
 
-	return (t->entry.passed.to_old_server || has_call_failed) && r->tries <= QUICK_TRIES;
+	return (t->entry.passed.to_old_server || (may_be_offline && !queue_awaits_link(r))) && r->tries <= QUICK_TRIES;
 }
 
 static struct queue_recipient state_after(const struct trying *t, unsigned k)

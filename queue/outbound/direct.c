@@ -459,8 +459,9 @@ void direct_send(struct route_try *w, const struct connection_env *calls)
 	}
 	counted.peer_source = &d.peer_source;
 	f = find_hosts(&d, &target, &why);
+	w->has_dns_failed = f != FAIL_NONE && f != FAIL_REFUSED;
 	/* Without its uplink a node has no DNS either, but the mail waits for the link. */
-	if (f == FAIL_NONE ? has_public_address(&target) : f != FAIL_REFUSED && egress_is_unable(w->env->node.host))
+	if (f == FAIL_NONE ? has_public_address(&target) : w->has_dns_failed && egress_is_unable(w->env->node.host))
 		egress_find_preferred(w, &d.preferred);
 	if (d.preferred.n == 0 && d.preferred.absence)
 		f = fail_with(&why, FAIL_LATER, "%s", d.preferred.absence);

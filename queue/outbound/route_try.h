@@ -27,6 +27,7 @@ struct route_try {
 	struct view through;        /* the other server of the cluster that connected to it; or empty */
 	struct view old_route;      /* replaces the domain's routes, for mail to an old server; or empty */
 	bool is_blocked;            /* that server takes no mail from this node */
+	bool has_dns_failed;        /* the MX hosts could not be looked up */
 	bool to_catch_all;          /* as in struct smtp_delivery */
 	bool is_fixed;              /* no other route may be used (Q2) */
 	bool (*may_end)(void *ctx); /* as in queue/outbound/smtp/connection.h */

@@ -18,6 +18,7 @@ from support.clock_offset import Later
 from support.internet import Outside, Web
 from support.nat_site import BOB, CLOUD, MX, OFFICE_REVERSE, RECORDS, ROUTER, ROUTER_INSIDE, ZONES, NatSite
 from support.node_key import dial_as
+from support.office_router import RoutedSite
 from support.relay import Halt, Relay
 
 FROM_CLOUD = (CLOUD, "cloud.example.org")
@@ -250,6 +251,17 @@ class Cuts(SiteCase):
         self.heal_link()
         self.assert_arrives_once(2)
         self.assertNotIn("mail-taken-over", self.office.log())
+
+    def test_a_lookup_that_fails_before_the_link_does_is_soon_repeated(self):
+        """A router without its uplink answers DNS queries at once, with a failure."""
+        site = self.enterContext(RoutedSite())
+        self.use(site)
+        site.await_abilities(self.office, sends="no")
+        site.cut_uplink()
+        site.submit(self.office)
+        await_status(self.office, "the DNS does not say")
+        site.restore_uplink()
+        self.assert_arrives_once()
 
     def test_mail_leaves_as_soon_as_the_uplink_is_back(self):
         self.start()
