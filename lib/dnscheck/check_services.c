@@ -12,7 +12,7 @@ static struct view name_for_clients(const struct zone_facts *f)
 
 static bool may_serve(const struct zone_host *h)
 {
-	return h->fitness[ZONE_SERVER] != ZONE_UNFIT;
+	return h->fitness[ZONE_SERVER] != ZONE_UNFIT && !h->is_unlisted;
 }
 
 /* True if a record points to `client_host` or, without one, to one of our nodes; or marks the service as not offered

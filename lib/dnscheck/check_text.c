@@ -345,17 +345,27 @@ void check_reports(struct check *c)
 	check_version(c, e, "TLSRPTv1");
 }
 
+static bool is_or_was_host(const struct zone_facts *f, struct view name)
+{
+	for (size_t i = 0; i < f->n_departed; i++)
+		if (view_equal(f->departed[i].name, name))
+			return true;
+	return zone_find_host(f, name) != NULL;
+}
+
 /* Adds the entry for the policy's host.  False: the policy is served elsewhere, or cannot be served by this node. */
 static bool check_sts_host(struct check *c)
 {
 	const struct view name = check_print(c, "mta-sts.%.*s", VIEW_FMT(c->facts->domain));
 	struct zone_entry **at = c->last, *e;
+	bool is_elsewhere;
 
 	if (c->facts->sts_id.len == 0)
 		return false;
 	e = check_host_alias(c, ZONE_LATER, name, check_serving_name(c->facts),
 			     "lets senders fetch your TLS policy (MTA-STS)");
-	if (e->state == ZONE_CORRECT || (e->state != ZONE_DIFFERS && c->facts->serves_pages))
+	is_elsewhere = e->state == ZONE_DIFFERS && !is_or_was_host(c->facts, e->found);
+	if (e->state == ZONE_CORRECT || (!is_elsewhere && c->facts->serves_pages))
 		return true;
 	c->last = at;
 	*at = NULL;

@@ -24,8 +24,8 @@ struct view check_serving_name(const struct zone_facts *f)
 {
 	const struct zone_host *self = zone_find_host(f, f->self);
 
-	for (size_t i = 0; i < f->n_hosts && self && self->fitness[ZONE_SERVER] != ZONE_FIT; i++)
-		if (zone_host_has_role(&f->hosts[i], ZONE_SERVER))
+	for (size_t i = 0; i < f->n_hosts && self && (self->fitness[ZONE_SERVER] != ZONE_FIT || self->is_unlisted); i++)
+		if (zone_host_has_role(&f->hosts[i], ZONE_SERVER) && !f->hosts[i].is_unlisted)
 			return f->hosts[i].name;
 	return f->self;
 }

@@ -204,8 +204,8 @@ static bool has_successor(struct planner *p, enum zone_role role)
 	return false;
 }
 
-/* True for an MX, SRV or CNAME record of a host that cannot be reached.  `client_host` is the administrator's choice.
- */
+/* True for an MX, SRV or CNAME record of a host that cannot be reached, or that clients are to leave.  `client_host` is
+ * the administrator's choice. */
 static bool leads_to_unfit_host(struct planner *p, const struct provider_record *r, struct view target)
 {
 	const enum zone_role role = r->type == DNS_MX ? ZONE_RECEIVER : ZONE_SERVER;
@@ -213,7 +213,8 @@ static bool leads_to_unfit_host(struct planner *p, const struct provider_record 
 
 	if (role == ZONE_SERVER && view_equal(target, p->request->facts->client_host))
 		return false;
-	return h && h->fitness[role] == ZONE_UNFIT && has_successor(p, role);
+	return h && (h->fitness[role] == ZONE_UNFIT || (role == ZONE_SERVER && h->is_unlisted)) &&
+	       has_successor(p, role);
 }
 
 static bool is_obsolete(struct planner *p, const struct provider_record *r)

@@ -228,10 +228,10 @@ class OnLoopback(MoveCase):
 class ByHand(MoveCase):
     """The administrator changes the DNS records, and installs the certificates."""
 
-    def publish(self, shared="north", mx=("north",), ttl=1):
+    def publish(self, shared="north", mx=("north",), ttl=1, more=""):
         lines = [f"{name} A {address}" for name, address in public_site.ADDRESSES.items()]
         lines += [f"@ {ttl} MX 10 {name}" for name in mx] + [f"mail A {public_site.ADDRESSES[shared]}"]
-        self.outside.publish(DOMAIN, "\n".join([*lines, '@ TXT "v=spf1 mx -all"\n']))
+        self.outside.publish(DOMAIN, "\n".join([*lines, more, '@ TXT "v=spf1 mx -all"\n']))
 
     def certify(self, node):
         files = self.outside.authority.certify(f"{node.name}.{DOMAIN}", NAME)
@@ -293,6 +293,16 @@ class ByHand(MoveCase):
             load.use(new)
         self.assertEqual(new.links(), {})
         self.check_mail(new, load)
+
+    def test_the_name_of_the_mta_sts_policy_moves_too(self):
+        cluster, old, new = self.cluster, self.north, self.south
+        old.cli("config", "set", "client_host", NAME)
+        self.publish("south", ("north", "south"), more="mta-sts CNAME north")
+        join(cluster, new, old, begin(cluster, old, new))
+        self.assertEqual(await_wait(old, "dns", "lacks records")["records"],
+                         [{"action": "change", "name": f"mta-sts.{DOMAIN}", "type": "CNAME", "value": f"south.{DOMAIN}"}])
+        self.publish("south", ("north", "south"), more="mta-sts CNAME south")
+        await_end(new)
 
     def test_the_last_server_behind_a_name_goes_only_on_purpose(self):
         north, south = self.north, self.south

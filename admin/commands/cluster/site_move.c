@@ -280,6 +280,8 @@ static int show_move(struct site_move_call *c)
 	}
 	if (token.len > 0)
 		command_out(ctx,
+			    "Unless the new host is behind a router, give its name an address record and\n"
+			    "reverse DNS, and open the same ports as here.\n"
 			    "Install Posthorn on the new host, and run there within an hour, as root:\n"
 			    "  posthorn setup --join %.*s\n",
 			    VIEW_FMT(token));

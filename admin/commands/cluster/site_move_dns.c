@@ -86,7 +86,8 @@ static bool is_published_by_servers(struct site_move_round *r, struct view name)
 /* Several domains need the same records of the servers. */
 static void list_record(struct site_move_round *r, const struct zone_entry *e)
 {
-	const bool replaces = e->state == ZONE_DIFFERS && strcmp(e->type, "TXT") == 0;
+	const bool replaces =
+		e->state == ZONE_DIFFERS && (strcmp(e->type, "TXT") == 0 || strcmp(e->type, "CNAME") == 0);
 	json_t *record = json_pack("{s:s, s:o, s:s, s:o}", "action", replaces ? "change" : "add", "name",
 				   json_make_text(e->name), "type", e->type, "value",
 				   json_make_text(e->value.len > 0 ? e->value : VIEW("…")));
@@ -123,10 +124,17 @@ static bool is_for_move(const struct zone_entry *e, struct view to, const struct
 	return view_equal(e->name, to) && (mx->to_server || (shared && shared->to_server));
 }
 
+/* Such as that of the MTA-STS policy.  It differs once the old server is unlisted. */
+static bool is_alias_of(const struct zone_entry *e, struct view server)
+{
+	return strcmp(e->type, "CNAME") == 0 && view_equal(e->found, server);
+}
+
 /* Lists what the domain lacks for the new server.  True if that concerns its mail. */
 static bool list_missing(struct site_move_round *r, const struct dns_lead *mx, const struct dns_lead *shared)
 {
 	const struct view to = dns_check_host_name(view_str(r->to), &r->arena);
+	const struct view from = dns_check_host_name(view_str(r->host->name), &r->arena);
 	bool concerns_mail = false;
 	struct dns_check check;
 	struct failure why;
@@ -140,7 +148,7 @@ static bool list_missing(struct site_move_round *r, const struct dns_lead *mx, c
 		if (strcmp(e->type, "PTR") == 0 && view_equal(e->value, to))
 			site_move_note(r, "the address of %s has no matching reverse DNS yet; its provider sets that",
 				       r->to);
-		if (!is_for_move(e, to, mx, shared))
+		if (!is_for_move(e, to, mx, shared) && !is_alias_of(e, from))
 			continue;
 		list_record(r, e);
 		concerns_mail |= !e->server;
@@ -172,8 +180,11 @@ static void await_domain(struct site_move_round *r, const struct dns_lead *mx, c
 /* The old address is given up only once the name has another. */
 static void await_shared_name(struct site_move_round *r, const struct dns_lead *shared)
 {
-	if (!shared->to_server)
+	if (!shared->to_server) {
+		if (shared->to_successor) /* so that nobody publishes the old address again */
+			(void)site_move_set(r, '+', DNS_UNLISTED_KEY, "yes");
 		return;
+	}
 	if (shared->is_host_entry) {
 		site_move_wait(r, "the router's entry for %.*s leads to the old server", VIEW_FMT(shared->name));
 		site_move_fix(r, "remove it; if the new server is in the same office, enter its address instead");
@@ -209,8 +220,6 @@ void site_move_take_dns(struct site_move_round *r)
 			await_shared_name(r, l);
 		}
 	}
-	if (shared && !shared->to_server && shared->to_successor) /* so that nobody publishes the old address again */
-		(void)site_move_set(r, '+', DNS_UNLISTED_KEY, "yes");
 }
 
 /* The time counts from the moment that this node's resolver has the new records.  Others may have fetched the old ones

@@ -197,14 +197,17 @@ static void spf_names_exactly_the_senders(void **state)
 	assert_true(mentions(t, "203.in-addr"));
 }
 
-static void an_unlisted_server_gives_up_only_the_shared_name(void **state)
+static void an_unlisted_server_gives_up_clients_but_not_senders(void **state)
 {
-	static const struct dns_fact dns[] = { ADDRESSES, { NULL } };
+	static const struct dns_fact dns[] = { ADDRESSES,
+					       { "mta-sts.example.org", DNS_CNAME, "cloud.example.org" },
+					       { NULL } };
 	struct roles_test *t = *state;
 
 	t->hosts[CLOUD].is_unlisted = true;
 	set_office(t, YES, YES, YES);
 	look(t, dns);
+	assert_string_equal(values(t, ZONE_DIFFERS, "mta-sts.example.org", "CNAME"), "office.example.org");
 	assert_string_equal(values(t, ZONE_MISSING, "mail.example.org", "A"), "203.0.113.100");
 	assert_string_equal(values(t, ZONE_MISSING, "example.org", "MX"),
 			    "10 cloud.example.org | 10 office.example.org");
@@ -265,6 +268,7 @@ static void records_of_a_departed_server_are_stale(void **state)
 	assert_string_equal(values(t, ZONE_STALE, NULL, NULL),
 			    "20 mx2.example.org | 192.0.2.9 | 0 1 993 old.example.org | old.example.org | "
 			    "a:OLD.example.org | ip4:192.0.2.9");
+	assert_string_equal(values(t, ZONE_DIFFERS, "mta-sts.example.org", "CNAME"), "office.example.org");
 	buf_init(&file, SIZE_MAX);
 	zone_file_put(&file, t->facts.domain, zone_keep_missing(t->first));
 	assert_true(view_search(buf_view(&file), 0, VIEW("\n; remove: example.org. MX 20 mx2.example.org.\n")) !=
@@ -367,7 +371,7 @@ int main(void)
 		TEST(a_closed_server_needs_no_record),
 		TEST(without_verdicts_all_servers_have_records),
 		TEST(spf_names_exactly_the_senders),
-		TEST(an_unlisted_server_gives_up_only_the_shared_name),
+		TEST(an_unlisted_server_gives_up_clients_but_not_senders),
 		TEST(records_of_a_closed_server_are_stale),
 		TEST(records_of_a_departed_server_are_stale),
 		TEST(a_name_or_address_that_a_member_took_over_is_not_stale),
