@@ -6,11 +6,13 @@
 
 #include "lib/base/banned.h"
 
-#define SAVING_MS 60000 /* after its start, a server has long saved itself; ours */
+#define SAVING_MS 60000 /* after its start or a new target, a server has long saved itself; ours */
 
 static void check_saved(struct health *h, const struct backups *b)
 {
-	if (b->good > 0 && !b->is_self_saved && !h->policy.is_thin && h->status.uptime_ms > SAVING_MS)
+	const bool has_had_time = h->status.uptime_ms > SAVING_MS && h->now_s - b->since > SAVING_MS / 1000;
+
+	if (b->good > 0 && !b->is_self_saved && !h->policy.is_thin && has_had_time)
 		health_fix(h,
 			   health_report(h, HEALTH_BACKUP_FAILED, view_str(h->host->name),
 					 "the backups lack the key and configuration of this server"),
