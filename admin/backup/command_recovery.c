@@ -15,6 +15,7 @@
 #include "lib/net/network_watch.h"
 #include "mailbox/users/suspension.h"
 #include "mailbox/users/web_login.h"
+#include "replicate/cluster/abilities.h"
 #include "replicate/cluster/user_address.h"
 #include "services/dns/dns_check.h"
 
@@ -48,18 +49,12 @@ static void add_item(struct recovery_review *r, const char *subject, const char 
 					      json_make_optional(view_str(fix ? fix : ""))));
 }
 
-/* Adds this node's findings of a check, and returns their number. */
-static unsigned add_findings(struct recovery_review *r, enum health_check check)
+/* Adds this node's findings of a check. */
+static void add_findings(struct recovery_review *r, enum health_check check)
 {
-	unsigned n = 0;
-
-	for (const struct health_finding *f = r->health.at; f < r->health.at + r->health.n; f++) {
-		if (f->check != check)
-			continue;
-		add_item(r, f->subject, f->problem, f->fix);
-		n++;
-	}
-	return n;
+	for (const struct health_finding *f = r->health.at; f < r->health.at + r->health.n; f++)
+		if (f->check == check)
+			add_item(r, f->subject, f->problem, f->fix);
 }
 
 /* DNS.  The health checks accept any address for a server's name, also that of the lost host. ---------------------- */
@@ -75,22 +70,52 @@ static bool is_own_address(struct view address)
 	return !network_address_is_absent(&any);
 }
 
+static bool is_hidden(const struct recovery_review *r)
+{
+	struct node_host *host = r->health.host;
+
+	return abilities_are_hidden(ability_table_get(host->abilities, identity_id(host->identity)));
+}
+
+static bool is_of_other_server(const struct dns_source *resolver, const struct zone_facts *facts, struct view address,
+			       struct arena *arena)
+{
+	for (const struct zone_host *h = facts->hosts; h < facts->hosts + facts->n_hosts; h++) {
+		struct zone_addresses theirs;
+
+		if (view_equal(h->name, facts->self))
+			continue;
+		zone_addresses_find(resolver, h->name, arena, &theirs);
+		if (zone_addresses_have(&theirs, address))
+			return true;
+	}
+	return false;
+}
+
+static void add_unchecked_name(struct recovery_review *r, const char *name)
+{
+	add_item(r, name, sentence(r, "the address of %s has not been checked yet", name),
+		 "make sure that its A and AAAA records lead to this host");
+}
+
 static void review_name(struct recovery_review *r, const struct dns_source *resolver, const struct zone_facts *facts,
 			const char *name)
 {
 	const bool has_public_address = facts->address.len > 0 && !zone_address_is_private(facts->address);
+	const bool is_shared = strcmp(name, r->health.host->name) != 0;
 	struct arena *arena = &r->health.arena;
 	struct zone_addresses found;
 
 	zone_addresses_find(resolver, view_str(name), arena, &found);
 	if (found.silent)
-		add_item(r, name, sentence(r, "the address of %s has not been checked yet", name),
-			 "make sure that its A and AAAA records lead to this host");
+		add_unchecked_name(r, name);
 	for (size_t i = 0; i < found.n; i++) {
 		const char *address = arena_str(arena, zone_address_text(found.at[i], arena));
 
 		if (is_own_address(found.at[i]))
 			add_item(r, name, sentence(r, "%s leads to this host, at %s", name, address), NULL);
+		else if (is_shared && is_of_other_server(resolver, facts, found.at[i], arena))
+			continue;
 		else if (has_public_address)
 			add_item(r, name, sentence(r, "%s leads to %s, which is not this host", name, address),
 				 sentence(r, "change that record to this host's address, such as %.*s",
@@ -105,39 +130,46 @@ static enum fail review_names(void *review, const struct dns_source *resolver, c
 			      struct failure *why)
 {
 	struct recovery_review *r = review;
-	const char *shared = r->health.policy.conf->client_host;
-	unsigned servers = 0;
+	const char *own = r->health.host->name, *shared = r->health.policy.conf->client_host;
 
 	(void)why;
-	review_name(r, resolver, facts, r->health.host->name);
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		servers += facts->hosts[i].takes_mail;
-	if (shared && servers <= 1)
+	review_name(r, resolver, facts, own);
+	if (shared && strcmp(shared, own) != 0)
 		review_name(r, resolver, facts, shared);
 	return FAIL_NONE;
 }
 
+static bool are_all_done(const json_t *list)
+{
+	const json_t *each;
+	bool is_done = true;
+	size_t i;
+
+	json_array_foreach(list, i, each)
+		is_done &= json_get_bool(each, "done");
+	return is_done;
+}
+
+/* While a name leads to the lost host, the other findings would advise records beside the old ones. */
 static void review_dns(struct recovery_review *r)
 {
 	struct health *h = &r->health;
-	const bool is_public = h->host->n_services > 0 && directory_count(h->directory, DIRECTORY_DOMAINS) > 0;
-	bool is_checked = add_findings(r, HEALTH_DNS_UNKNOWN) == 0; /* or else the resolver may be silent */
+	const bool is_announced =
+		h->host->n_services > 0 && directory_count(h->directory, DIRECTORY_DOMAINS) > 0 && !is_hidden(r);
 
-	add_findings(r, HEALTH_DNS);
-	add_findings(r, HEALTH_DNS_SOURCE);
-	add_findings(r, HEALTH_DNS_PUBLISH);
-	if (!is_public || health_is_ignored(&h->policy, HEALTH_DNS))
-		return;
-	if (is_checked) {
+	if (is_announced && !health_is_ignored(&h->policy, HEALTH_DNS)) {
 		const char *domain = arena_str(&h->arena, directory_record(h->directory, DIRECTORY_DOMAINS, 0)->name);
 		struct failure why;
 
-		is_checked =
-			dns_check_with_facts(h->host, h->cancel, domain, &h->arena, review_names, r, &why) == FAIL_NONE;
+		if (dns_check_with_facts(h->host, h->cancel, domain, &h->arena, review_names, r, &why) != FAIL_NONE)
+			add_unchecked_name(r, h->host->name);
 	}
-	if (!is_checked)
-		add_item(r, h->host->name, sentence(r, "the address of %s has not been checked yet", h->host->name),
-			 "make sure that its A and AAAA records lead to this host");
+	if (!are_all_done(r->items))
+		return;
+	add_findings(r, HEALTH_DNS_UNKNOWN);
+	add_findings(r, HEALTH_DNS);
+	add_findings(r, HEALTH_DNS_SOURCE);
+	add_findings(r, HEALTH_DNS_PUBLISH);
 }
 
 /* The other steps. ------------------------------------------------------------------------------------------------- */
@@ -205,6 +237,9 @@ static void review_laptops(struct recovery_review *r)
 				 "recover or remove those first");
 		else if (p->connected)
 			add_item(r, p->name, sentence(r, "%s is handing in its changes", p->name), "keep it connected");
+		else if (is_hidden(r))
+			add_item(r, p->name, sentence(r, "%s hands in its changes at the other servers", p->name),
+				 NULL);
 		else
 			add_item(r, p->name, sentence(r, "%s has not returned yet, and may have newer mail", p->name),
 				 sentence(r, "connect it to a network; or, if it is lost: %s cluster remove %s",
@@ -254,17 +289,6 @@ static const struct {
 	{ "queue", "Decide on held mail", review_queue },
 	{ "backup", "Make a backup", review_backups },
 };
-
-static bool are_all_done(const json_t *list)
-{
-	const json_t *each;
-	bool is_done = true;
-	size_t i;
-
-	json_array_foreach(list, i, each)
-		is_done &= json_get_bool(each, "done");
-	return is_done;
-}
 
 /* Returns the address of a user who can log in to the console, or null. */
 static json_t *find_administrator(const struct health *h)

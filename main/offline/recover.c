@@ -320,9 +320,9 @@ static void print_link(const struct conf *conf, const char *administrator)
 		(void)printf("\nNo user may open the console; to change that: %s user set USER --admin on\n", called());
 	else if ((answer = subprocess_ask(conf->path, WORDS("login-link", administrator, "--json"))))
 		(void)printf(
-			"\nFinish the recovery in a browser, once %s leads to this host.  This link is valid for one\n"
-			"hour and one login, as %s; run this command again for a new one.\n%s&page=recovery\n",
-			conf->name, administrator, json_get_string(answer, "link"));
+			"\nFinish the recovery in a browser, once the name in this link leads to this host.  It is valid\n"
+			"for one hour and one login, as %s; run this command again for a new one.\n%s&page=recovery\n",
+			administrator, json_get_string(answer, "link"));
 	else
 		(void)printf("\nThere is no login link; to see why: %s login-link %s\n", called(), administrator);
 	json_decref(answer);

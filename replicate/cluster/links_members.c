@@ -335,6 +335,20 @@ static void describe_link(struct links *ls, struct link *l, struct peer_status *
 	links_octets(c->stream.fd, &s->sent_octets, &s->received_octets);
 }
 
+/* Dialling a server behind a router fails even while it is well, so the error alone would mislead. */
+static void describe_absence(struct links *ls, const struct directory_node *server, const struct link_member *m,
+			     char state[PEER_TEXT_MAX])
+{
+	static const char lead[] = "it has no open port, and is out of reach: ";
+	char cause[PEER_TEXT_MAX];
+
+	links_describe_search(ls, m, state);
+	if (!state[0] || record_value(server->record, REACH_LAN_KEY).len == 0)
+		return;
+	memcpy(cause, state, sizeof(cause));
+	(void)snprintf(state, PEER_TEXT_MAX, "%s%.*s", lead, (int)(PEER_TEXT_MAX - sizeof(lead)), cause);
+}
+
 unsigned links_fill_status(struct links *ls, struct peer_status *out, unsigned *slots, unsigned room)
 {
 	struct directory *d = links_directory(ls);
@@ -384,7 +398,7 @@ unsigned links_fill_status(struct links *ls, struct peer_status *out, unsigned *
 		if (l)
 			describe_link(ls, l, s);
 		else if (node.n_grants == 0)
-			links_describe_search(ls, m, s->state);
+			describe_absence(ls, &node, m, s->state);
 		n++;
 	}
 	directory_unref(&d);

@@ -18,6 +18,7 @@ import namespaces
 from case import ADA, BOB, PASSWORDS, message, run_client
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from, git, known
+from support.office_router import RoutedSite
 from support.plaintext import inflated, node_files
 from support.public_site import ADDRESSES, SPARE, PublicSite
 from support.recovery import lose, recover, status, step
@@ -428,6 +429,40 @@ class SeveralServers(Site):
         north.start()
         north.cli("cluster", "remove", "south")
         self.wait_for_mail(north, ["for bob"], BOB)
+
+
+class SharedName(PublicSite):
+    def test_only_an_address_of_no_server_is_to_be_changed(self):
+        north, place = self.north, Place(self)
+        place.begin(north)
+        north.cli("backup", "run")
+        lose(north)
+        hosts = "".join(f"{name} A {address}\nmail A {address}\n" for name, address in (("north", ADDRESSES["north"]),
+                                                                                       ("south", "192.0.2.98")))
+        self.outside.publish("example.org", f"{hosts}mail A 192.0.2.99\n")
+        recover(north, place, "--name", "north")
+        north.start()
+        done, texts = step(north, "dns")
+        self.assertFalse(done)
+        self.assertEqual([text.partition(",")[0] for text in texts if "leads to this host" not in text],
+                         ["mail.example.org leads to 192.0.2.99"])
+
+
+class BehindNat(unittest.TestCase):
+    def test_an_office_is_asked_for_no_record_and_links_to_the_shared_name(self):
+        site, place = self.enterContext(RoutedSite()), Place(self)
+        office = site.office
+        office.cli("user", "set", ADA, "--admin", "on")
+        site.await_abilities(office, serves="no")
+        place.begin(office)
+        office.cli("backup", "run")
+        lose(office)
+        recover(office, place, "--name", "office")
+        office.start()
+        self.assertIn("\nhttps://mail.example.org/admin/#link=", recover(office, place).stdout)
+        self.assertNotIn("office.example.org", "".join(step(office, "dns")[1]))
+        office.stop()
+        until("the cloud says why it cannot dial", lambda: "it has no open port" in site.cloud.links()["office"]["state"])
 
 
 class AnotherHost(PublicSite):
