@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.OV4ILGEV.js";import"./chunk.V6YE36I3.js";import"./chunk.CNSKC2IL.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.63A2MSNI.js";import"./chunk.S753DAWZ.js";import"./chunk.LC3TVUWU.js";import"./chunk.V6YE36I3.js";import"./chunk.CNSKC2IL.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

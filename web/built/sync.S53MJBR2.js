@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HEZVOYK7.js";import"./chunk.BUVDQPEB.js";import"./chunk.K4PWXATC.js";import"./chunk.VTGRN7RV.js";import"./chunk.SOQUFMSK.js";import"./chunk.LC3TVUWU.js";import"./chunk.V6YE36I3.js";import"./chunk.CNSKC2IL.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
