@@ -39,8 +39,8 @@ NAME_NOBODY = {
     "make-room", "migration", "move-to", "old-certificate", "old-imap", "old-pop3", "old-tls", "password", "quota-messages",
     "quota-storage", "room", "scram-sha-256", "seal", "second-factor", "senders", "sent-copy", "shared", "shared-mailbox",
     "unknown-via",
-    "address", "converged", "drain", "joining", "key", "lane", "name", "speaks", "spool", "thin", "upgraded", "used",
-    "voucher", "works",
+    "address", "client-host", "converged", "drain", "joining", "key", "lan-address", "lane", "name", "speaks", "spool", "thin",
+    "upgraded", "used", "voucher", "works",
 }
 
 
