@@ -50,6 +50,8 @@ class Reading(unittest.TestCase):
                                for i in range(MESSAGES)])
         with Lines(cls.node, ADA):
             wait_for_index(cls.node, MESSAGES)
+        if cls.is_sealed:
+            until("sealing has read and erased the old files", lambda: " plaintext-erased " in cls.node.log())
 
     def without_bodies(self, ask):
         before = bytes_read(self.node)
@@ -71,7 +73,8 @@ class Reading(unittest.TestCase):
                                                                        calculateTotal=True))
             self.assertEqual(answer["total"], count)
 
-    def test_header_fields_come_from_a_cache_that_is_refilled_newest_first(self):
+    def test_the_header_fields_come_from_a_cache_that_is_refilled_newest_first(self):
+        """This runs last, because the other tests would count what a restarted node reads in the background."""
         with Lines(self.node, ADA, "SELECT INBOX") as client:
             listing = self.without_bodies(lambda: client.ok(LISTING))
             self.assertIn("{21}\r\nSubject: note 299\r\n\r\n)", listing)
