@@ -76,7 +76,9 @@ static struct view private_address_of(const struct listener *l, uint8_t out[16])
 	else if (l->address.ss_family == AF_INET ||
 		 (l->address.ss_family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&v6->sin6_addr)))
 		address = own_address_of_version(sizeof(v4->sin_addr), out);
-	return zone_address_is_private(address) && address.at[0] != IN_LOOPBACKNET ? address : VIEW_NONE;
+	if (address.len == 0 || address.at[0] == IN_LOOPBACKNET)
+		return VIEW_NONE;
+	return zone_address_is_private(address) ? address : VIEW_NONE;
 }
 
 static bool find_imap_address(const struct conf *conf, enum listener_kind kind, struct wanted_entry *out)
