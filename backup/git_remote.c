@@ -62,6 +62,8 @@ static void set_up_library(void)
 	/* Ignore git's configuration files: $HOME may be root's, which the node's user cannot read. */
 	for (int level = GIT_CONFIG_LEVEL_SYSTEM; level <= GIT_CONFIG_LEVEL_GLOBAL; level++)
 		(void)git_libgit2_opts(GIT_OPT_SET_SEARCH_PATH, level, "");
+	/* In a recovery, root reads a repository of the node's user.  libgit2 runs no hooks or commands. */
+	(void)git_libgit2_opts(GIT_OPT_SET_OWNER_VALIDATION, 0);
 	(void)git_libgit2_opts(GIT_OPT_SET_SSL_CERT_LOCATIONS, file, file ? NULL : "/etc/ssl/certs");
 }
 

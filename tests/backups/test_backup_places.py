@@ -17,6 +17,7 @@ from proxy import Proxy
 from support.backups import begin_from, known
 from support.corruption import damage_objects, message_id
 from support.git_server import TOKEN, USER, GitServer, branches, make_repository
+from support.recovery import lose
 from support.s3_servers import BUCKET, Garage, SeaweedFs
 from support.ssh_server import SshServer, known_leaks, known_sftp_leaks
 
@@ -43,6 +44,12 @@ class Way:
 
     def begin(self):
         return self.node.cli("backup", "init", "--password-stdin", *self.options, self.address, given=self.secret).stdout
+
+    def secret_file(self):
+        path = self.folder / "secret"
+        path.write_text(self.secret)
+        path.chmod(0o600)
+        return str(path)
 
     def test_the_node_stops_while_it_is_silent(self):
         self.begin()
@@ -89,14 +96,24 @@ class Way:
         node.cli("backup", "restore", ADA, "--key-stdin", "--folder", "INBOX", "--into", "Back", given=key)
         self.assertEqual(list(node.names(mailbox="Back").values()), ["lost"])
 
-        secret = self.folder / "secret"
-        secret.write_text(self.secret)
-        secret.chmod(0o600)
-        new, said = begin_from(self, self.address, key, "--secret-file", str(secret), *self.options, env=self.env)
+        secret = self.secret_file()
+        new, said = begin_from(self, self.address, key, "--secret-file", secret, *self.options, env=self.env)
         self.assertIn("has 3 messages of 2 users", said)
         self.assertEqual(known(new, ADA), before)
         for text in (self.secret.strip(), key.strip()):
             self.assertNotIn(text, node.log() + new.log())
+
+    def test_a_lost_server_is_recovered_and_backs_up_again(self):
+        node, key = self.node, self.begin()
+        node.deliver(message("kept"))
+        node.cli("backup", "run")
+        before = known(node, ADA)
+        lose(node)
+        node.cli("setup", "--recover", self.address, "--key-stdin", "--secret-file", self.secret_file(), *self.options,
+                 given=key, env=self.env)
+        node.start()
+        self.assertEqual(known(node, ADA), before)
+        node.cli("backup", "run")
 
 
 class ThroughGarage(Way, unittest.TestCase):
@@ -122,16 +139,14 @@ class BySsh(Way):
         self.node.deliver(message("kept"))
         self.node.cli("backup", "run")
         pinned = json.loads(self.node.cli("backup", "show", "--json").stdout)["host_key"]
-        secret = self.folder / "secret"
-        secret.write_text(self.secret)
-        secret.chmod(0o600)
+        secret = self.secret_file()
 
         def recover(*words):
             new = Member("new")
             self.addCleanup(release, [*new.port.values(), new.peers_port])
             self.addCleanup(shutil.rmtree, new.folder)
             new.write_conf()
-            return new.cli("init", "--from", self.address, "--key-stdin", "--secret-file", str(secret), *words, given=key,
+            return new.cli("init", "--from", self.address, "--key-stdin", "--secret-file", secret, *words, given=key,
                            env=self.env, check=False)
 
         def logins():
@@ -158,13 +173,11 @@ class BySsh(Way):
         self.node.cli("checkpoint")
         self.node.stop()
         damage_objects(self.node, message_id(self.node, ADA, uid))
-        secret = self.folder / "secret"
-        secret.write_text(self.secret)
-        secret.chmod(0o600)
+        secret = self.secret_file()
         shutil.chown(secret, self.node.data.owner())  # fsck runs as that user
 
         def repair(*words):
-            return self.node.cli("fsck", "--repair", "--from", self.address, "--key-stdin", "--secret-file", str(secret),
+            return self.node.cli("fsck", "--repair", "--from", self.address, "--key-stdin", "--secret-file", secret,
                                  *words, given=key, env=self.env, check=False)
 
         def logins():

@@ -18,6 +18,7 @@ import namespaces
 from case import ADA, BOB, PASSWORDS, message, run_client
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from, git, known
+from support.git_server import make_repository
 from support.office_router import RoutedSite
 from support.plaintext import inflated, node_files
 from support.public_site import ADDRESSES, SPARE, PublicSite
@@ -125,6 +126,18 @@ class OneServer(Site):
         self.assertNotIn("recovery-unfinished", north.health())
         north.stop()
         self.assertIn("already has users or mail", recover(north, self.place, check=False).stderr)
+
+    def test_root_reads_a_local_git_repository_of_the_nodes_user(self):
+        [north] = self.enterContext(Cluster("north")).members
+        place = Place(self)
+        place.folder /= "mail.git"
+        make_repository(place.folder)
+        subprocess.run(["chown", "-R", north.data.owner(), place.folder], check=True)
+        place.begin(north)
+        north.deliver(message("one"))
+        north.cli("backup", "run")
+        lose(north)
+        self.assertIn("with 1 messages", recover(north, place).stdout)
 
     def test_it_is_refused_beside_the_running_original(self):
         self.begin("north")
