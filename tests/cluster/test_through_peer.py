@@ -13,6 +13,7 @@ import unittest
 
 import namespaces
 from case import ADA, CLIENT_S, message
+from namespaces import ip
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.internet import Outside, Web
@@ -23,6 +24,7 @@ from support.relay import Halt, Relay
 
 FROM_CLOUD = (CLOUD, "cloud.example.org")
 LINK_IS_DOWN = "waiting to be sent through cloud.example.org: the link is down"
+CLOUD6, MX6 = "2001:db8:1::1", "2001:db8:2::25"
 YEAR_S = 365 * 86400
 NAMED_OFFICE = {"example.org": f"{RECORDS}office A {ROUTER}\n", OFFICE_REVERSE: "100 PTR office.example.org.\n"}
 
@@ -298,6 +300,17 @@ class Mishaps(SiteCase):
             self.site.submit(self.office, f"number {n}")
             self.assert_arrives_once(n)
             self.site.await_abilities(self.office, accepts="no", serves="no", sends="no")
+
+    def test_a_domain_with_only_ipv6_is_reached_from_an_office_without(self):
+        self.start(zones={"six.example": f"@ MX 10 mx\nmx AAAA {MX6}\n"})
+        namespaces.add_address(MX6)
+        ip("address", "add", "2001:db8:1::fe/64", "dev", "cloud", "nodad")
+        ip("-netns", self.cloud.namespace, "address", "add", f"{CLOUD6}/64", "dev", "wire", "nodad")
+        ip("-netns", self.cloud.namespace, "route", "add", "default", "via", "2001:db8:1::fe")
+        with Relay(host=MX6, port=25) as mx:
+            shown = self.office.cli("send-test", "eve@six.example").stdout
+            self.assertIn(f"[{MX6}]:25 through cloud.example.org", shown)
+            self.assertEqual(len(mx.mails), 1)
 
     def test_an_office_from_an_old_image_sends_nothing_again(self):
         self.start()
