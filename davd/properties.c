@@ -80,6 +80,31 @@ static enum fail put_zone(struct dav_item *item)
 	return put_stored_text(item, PROPERTY_ZONE);
 }
 
+/* A home set has only what was set on it. */
+static enum fail put_alarm(struct dav_item *item, const char *name)
+{
+	const bool is_all_day = strcmp(name, PROPERTY_ALARM_ALL_DAY) == 0;
+	struct view value;
+	enum fail f;
+
+	if (item->target->kind == DAV_HOME)
+		return dav_put_stored_property(item, view_str(name));
+	f = collection_default_alarm_value(item->target->collection, is_all_day, &value, &item->call->why);
+	if (f == FAIL_NONE)
+		buf_put(item->call->out, value);
+	return f;
+}
+
+static enum fail put_timed_alarm(struct dav_item *item)
+{
+	return put_alarm(item, PROPERTY_ALARM_TIMED);
+}
+
+static enum fail put_all_day_alarm(struct dav_item *item)
+{
+	return put_alarm(item, PROPERTY_ALARM_ALL_DAY);
+}
+
 static enum fail put_components(struct dav_item *item)
 {
 	struct dav_target *t = item->target;
@@ -351,6 +376,8 @@ const struct dav_property dav_properties[] = {
 	{ CALSERV("email-address-set"), principal_put_email, .kinds = DAV_PRINCIPAL | DAV_STORED },
 	{ CARDDAV("directory-gateway"), principal_put_directory, .kinds = DAV_PRINCIPAL },
 	{ PROPERTY_COLOR, put_color, .kinds = DAV_STORED, .is_in_allprop = true },
+	{ PROPERTY_ALARM_TIMED, put_timed_alarm, .kinds = DAV_HOME | DAV_CALENDAR },
+	{ PROPERTY_ALARM_ALL_DAY, put_all_day_alarm, .kinds = DAV_HOME | DAV_CALENDAR },
 	{ NULL },
 };
 

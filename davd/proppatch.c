@@ -23,10 +23,10 @@ struct patch {
 
 static const char *read_zone(const struct xml_element *e, struct arena *arena, struct view *value)
 {
-	const struct collection_property zone = { e->name, xml_trimmed(e) };
+	const struct view zone = xml_trimmed(e);
 
-	*value = zone.value.len > 0 ? e->text : VIEW_NONE;
-	if (zone.value.len > 0 && !collection_zone((struct collection_properties){ &zone, 1 }, arena))
+	*value = zone.len > 0 ? e->text : VIEW_NONE;
+	if (zone.len > 0 && !collection_parse_zone(zone, arena))
 		return "<c:valid-calendar-data/>";
 	return NULL;
 }
@@ -57,6 +57,11 @@ static struct view write_content(const struct xml_element *e, struct arena *aren
 	return value;
 }
 
+static bool is_alarm(const struct xml_element *e)
+{
+	return xml_is(e, PROPERTY_ALARM_TIMED) || xml_is(e, PROPERTY_ALARM_ALL_DAY);
+}
+
 static const char *read_value(const struct patch *p, const struct xml_element *e, struct view *value)
 {
 	struct arena *arena = &p->call->arena;
@@ -67,8 +72,10 @@ static const char *read_value(const struct patch *p, const struct xml_element *e
 		return read_components(e, arena, value);
 	if (xml_is(e, PROPERTY_TRANSP))
 		*value = xml_child(e, CALDAV("transparent")) ? VIEW("transparent") : VIEW("opaque");
+	else if (is_alarm(e) || (!dav_property_find(e->name) && !xml_is(e, PROPERTY_SOURCE)))
+		*value = write_content(e, arena);
 	else
-		*value = dav_property_find(e->name) || xml_is(e, PROPERTY_SOURCE) ? e->text : write_content(e, arena);
+		*value = e->text;
 	return NULL;
 }
 
@@ -84,7 +91,7 @@ static bool is_writable(const struct patch *p, const struct xml_element *e)
 	if (collection_property_is_nodes(e->name))
 		return p->is_creating && xml_is(e, PROPERTY_SOURCE);
 	return !live || xml_is(e, PROPERTY_TITLE) || xml_is(e, PROPERTY_COLOR) || xml_is(e, PROPERTY_ZONE) ||
-	       xml_is(e, PROPERTY_TRANSP) || (p->is_creating && xml_is(e, PROPERTY_KINDS));
+	       xml_is(e, PROPERTY_TRANSP) || is_alarm(e) || (p->is_creating && xml_is(e, PROPERTY_KINDS));
 }
 
 /* A later instruction for the same property replaces an earlier one. */

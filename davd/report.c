@@ -15,17 +15,16 @@
 /* Reads what is wanted, with the zone for floating times: the request's, or else the calendar's (RFC 4791 7.3). */
 static enum fail read_wanted(struct dav_call *call, struct dav_target *t, struct dav_wanted *out)
 {
-	const struct collection_property own = { VIEW(PROPERTY_ZONE),
-						 xml_trimmed(xml_child(call->document, CALDAV("timezone"))) };
-	enum fail f = dav_wanted_read(call, call->document, out);
+	const struct view own = xml_trimmed(xml_child(call->document, CALDAV("timezone")));
+	const enum fail f = dav_wanted_read(call, call->document, out);
 
-	if (f == FAIL_NONE && t->kind == DAV_CALENDAR)
-		f = dav_target_read_properties(call, t);
 	if (f != FAIL_NONE)
 		return f;
-	out->window.zone = collection_zone(
-		own.value.len > 0 ? (struct collection_properties){ &own, 1 } : t->properties, &call->arena);
-	if (own.value.len > 0 && !out->window.zone)
+	if (own.len == 0)
+		return t->kind == DAV_CALENDAR ? collection_zone(t->collection, &out->window.zone, &call->why)
+					       : FAIL_NONE;
+	out->window.zone = collection_parse_zone(own, &call->arena);
+	if (!out->window.zone)
 		return dav_refuse(call, 403, "<c:valid-calendar-data/>", "the timezone element has no valid VTIMEZONE");
 	return FAIL_NONE;
 }

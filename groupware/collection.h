@@ -66,8 +66,22 @@ enum fail collection_set_properties(struct collection *c, struct collection_prop
 struct collection *collection_home_set(struct groupware_account *a, bool is_calendar);
 /* True if a collection with these properties takes resources of that kind. */
 bool collection_takes(const struct collection *c, struct collection_properties all, enum ical_kind kind);
-/* Returns the VTIMEZONE for dates and floating times; NULL: UTC. */
-const struct ical_component *collection_zone(struct collection_properties all, struct arena *arena);
+/* Returns the VTIMEZONE in a value of PROPERTY_ZONE; NULL if it has none. */
+const struct ical_component *collection_parse_zone(struct view value, struct arena *arena);
+/* Gets the VTIMEZONE for dates and floating times: the calendar's, or else that of the owner's default calendar, or
+ * else the node's.  NULL: UTC. */
+enum fail collection_zone(struct collection *c, const struct ical_component **out, struct failure *why);
+
+/* Default reminders (draft-daboo-valarm-extensions-04 11), on a calendar or the home set.  Their values are XML
+ * content, as those of unknown properties are: the text of a VALARM, or nothing. */
+#define PROPERTY_ALARM_TIMED   "{urn:ietf:params:xml:ns:caldav}default-alarm-vevent-datetime"
+#define PROPERTY_ALARM_ALL_DAY "{urn:ietf:params:xml:ns:caldav}default-alarm-vevent-date"
+
+/* Gets such a value: the calendar's, or else the home set's, or else 15 minutes before a timed event. */
+enum fail collection_default_alarm_value(struct collection *c, bool is_all_day, struct view *out, struct failure *why);
+/* Gets that reminder as a VALARM for an event; NULL if there is none. */
+enum fail collection_default_alarm(struct collection *c, bool is_all_day, struct arena *arena,
+				   struct ical_component **out, struct failure *why);
 
 /* FAIL_EXISTS.  FAIL_REFUSED: a bad name, a limit, or see subscription_check.  `out` may be NULL. */
 enum fail collection_create(struct groupware_account *a, struct view name, struct collection_properties properties,

@@ -138,8 +138,9 @@ static enum fail add_calendar(struct busy_list *l, struct collection *c, bool sk
 	if (f != FAIL_NONE ||
 	    (skips_transparent && ical_is(collection_property(properties, PROPERTY_TRANSP), "transparent")))
 		return f;
-	window.zone = collection_zone(properties, &c->account->arena);
-	f = resource_list(c, &l->range, &all, why);
+	f = collection_zone(c, &window.zone, why);
+	if (f == FAIL_NONE)
+		f = resource_list(c, &l->range, &all, why);
 	arena_init(&scratch);
 	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++) {
 		if (all.at[i].kind == ICAL_EVENT)

@@ -10,14 +10,17 @@
 #include <xxhash.h>
 
 #include "groupware/account.h"
+#include "ical/zones.h"
 #include "lib/base/percent.h"
+#include "lib/xml/xml.h"
 #include "mailbox/table.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/shared_mailbox.h"
 
 #include "lib/base/banned.h"
 
-#define LITERAL "{}:/#-._~ "
+#define LITERAL     "{}:/#-._~ "
+#define USUAL_ALARM "BEGIN:VALARM\nACTION:DISPLAY\nDESCRIPTION:Reminder\nTRIGGER:-PT15M\nEND:VALARM\n"
 
 /* Reading. --------------------------------------------------------------------------------------------------------- */
 
@@ -172,16 +175,77 @@ bool collection_takes(const struct collection *c, struct collection_properties a
 	return kinds.len == 0 || view_search(kinds, 0, view_str(ical_kind_name(kind))) != SIZE_MAX;
 }
 
-const struct ical_component *collection_zone(struct collection_properties all, struct arena *arena)
+const struct ical_component *collection_parse_zone(struct view value, struct arena *arena)
 {
 	struct ical_component *calendar;
 
-	if (ical_parse(collection_property(all, PROPERTY_ZONE), arena, &calendar, NULL) != FAIL_NONE)
+	if (ical_parse(value, arena, &calendar, NULL) != FAIL_NONE)
 		return NULL;
 	ICAL_EACH_CHILD(k, calendar)
 		if (ical_is(k->name, "VTIMEZONE"))
 			return k;
 	return NULL;
+}
+
+/* Reads a property of `c`, or else of `fallback`; VIEW_NONE if neither has it. */
+static enum fail read_inherited(struct collection *c, struct collection *fallback, const char *name, struct view *out,
+				struct failure *why)
+{
+	struct collection_properties all = { 0 };
+	enum fail f = collection_read_properties(c, &all, why);
+
+	if (f == FAIL_NONE && !collection_property(all, name).at && !view_equal(c->name, fallback->name))
+		f = collection_read_properties(fallback, &all, why);
+	if (f == FAIL_NONE)
+		*out = collection_property(all, name);
+	return f;
+}
+
+enum fail collection_zone(struct collection *c, const struct ical_component **out, struct failure *why)
+{
+	struct collection first = { c->account, VIEW(CALENDARS_PREFIX COLLECTION_DEFAULT), .is_calendar = true };
+	struct arena *arena = &c->account->arena;
+	struct view value;
+	const enum fail f = read_inherited(c, &first, PROPERTY_ZONE, &value, why);
+
+	if (f == FAIL_NONE)
+		*out = value.len > 0 ? collection_parse_zone(value, arena) : ical_local_zone(arena);
+	return f;
+}
+
+enum fail collection_default_alarm_value(struct collection *c, bool is_all_day, struct view *out, struct failure *why)
+{
+	const enum fail f = read_inherited(c, collection_home_set(c->account, true),
+					   is_all_day ? PROPERTY_ALARM_ALL_DAY : PROPERTY_ALARM_TIMED, out, why);
+
+	if (f == FAIL_NONE && !out->at)
+		*out = is_all_day ? VIEW("") : VIEW(USUAL_ALARM);
+	return f;
+}
+
+/* Apple's clients say "none" with an alarm that does nothing. */
+enum fail collection_default_alarm(struct collection *c, bool is_all_day, struct arena *arena,
+				   struct ical_component **out, struct failure *why)
+{
+	const struct xml_element *content;
+	struct ical_component *alarms;
+	struct view value;
+	const enum fail f = collection_default_alarm_value(c, is_all_day, &value, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	*out = NULL;
+	if (xml_read(join(VIEW("<x>"), value, VIEW("</x>"), VIEW(""), arena), arena, &content, NULL) != FAIL_NONE ||
+	    ical_parse(join(VIEW("BEGIN:X\n"), xml_trimmed(content), VIEW("\nEND:X\n"), VIEW(""), arena), arena,
+		       &alarms, NULL) != FAIL_NONE)
+		return FAIL_NONE;
+	ICAL_EACH_CHILD(k, alarms)
+		if (!*out && ical_is(k->name, "VALARM") && ical_find(k, "TRIGGER") &&
+		    !ical_is(view_trim(ical_value(k, "ACTION")), "NONE"))
+			*out = ical_copy(k, arena);
+	if (*out)
+		ical_remove(*out, "UID X-WR-ALARMUID"); /* they name one alarm, not all copies of it */
+	return FAIL_NONE;
 }
 
 /* Writing. --------------------------------------------------------------------------------------------------------- */

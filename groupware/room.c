@@ -109,8 +109,9 @@ static enum fail add_bookings(struct room_plan *p, struct collection *c, struct 
 	if (f != FAIL_NONE || (ical_is(collection_property(properties, PROPERTY_TRANSP), "transparent") &&
 			       !collection_is_default(c->name)))
 		return f;
-	zone = collection_zone(properties, &p->account->arena);
-	f = resource_list(c, &(struct ical_span){ p->now, ICAL_TIME_MAX }, &all, why);
+	f = collection_zone(c, &zone, why);
+	if (f == FAIL_NONE)
+		f = resource_list(c, &(struct ical_span){ p->now, ICAL_TIME_MAX }, &all, why);
 	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++) {
 		if (all.at[i].kind == ICAL_EVENT)
 			f = add_booking(p, c, &all.at[i], zone, why);

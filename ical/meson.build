@@ -20,5 +20,6 @@ ical = static_library('calendar_data',
   'times.c',
   'vcard21.c',
   'version.c',
+  'zone_trim.c',
   'zones.c',
   kwargs: module, dependencies: [threads, glib, libical, icu, xxhash])

@@ -109,6 +109,18 @@ bool ical_zone_is_known(struct view id, struct arena *arena)
 	return find_system_zone(id, arena) != NULL;
 }
 
+static int32_t look_up_default(const UChar *, int32_t, UChar *out, int32_t room, UErrorCode *status)
+{
+	return ucal_getDefaultTimeZone(out, room, status);
+}
+
+struct ical_component *ical_local_zone(struct arena *arena)
+{
+	const struct view name = translate_name(VIEW(""), look_up_default, arena);
+
+	return ical_is_any(name, "UTC Etc/UTC") ? NULL : find_system_zone(name, arena);
+}
+
 struct zone_search {
 	struct view ids[ICAL_ZONES_MAX];
 	unsigned n;

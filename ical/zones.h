@@ -17,4 +17,11 @@ bool ical_zone_is_known(struct view id, struct arena *arena);
  * the system's.  The names may be those of the IANA database, also behind a vendor's prefix, or those of Windows. */
 void ical_add_zones(struct ical_component *calendar, const struct ical_component *from, struct arena *arena);
 
+/* Returns the definition of this process's zone: that of TZ, or else the system's.  NULL: it is UTC. */
+struct ical_component *ical_local_zone(struct arena *arena);
+
+/* Replaces each VTIMEZONE of an outgoing message by one that has only the observances that its instances need.  No
+ * instant changes, and the replaced components are not modified. */
+void ical_trim_zones(struct ical_component *calendar, struct arena *arena);
+
 #endif

@@ -71,6 +71,7 @@ unit_tests = {
   'ical/ical_merge': [],
   'ical/ical_occurrences': [],
   'ical/ical_resource': [],
+  'ical/ical_zone_trim': [],
   'imapd/imap_threads': [],
   'import/eml': ['moving_help.c'],
   'import/imap_source': [],
