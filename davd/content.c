@@ -1,6 +1,7 @@
 /* davd/content.c - GET, PUT, DELETE and MOVE, and their conditions (RFC 9110 13, RFC 6638 8.3). */
 #include <stdio.h>
 
+#include "davd/cards.h"
 #include "davd/members.h"
 #include "groupware/edit.h"
 #include "ical/zones.h"
@@ -52,8 +53,10 @@ static void set_tags(struct davd_response *out, const struct dav_target *t, cons
 static enum fail put_content(struct dav_call *call, const struct dav_target *t, const struct resource *r)
 {
 	struct view text;
-	const enum fail f = dav_members_read(call, t, r, &text);
+	enum fail f = dav_members_read(call, t, r, &text);
 
+	if (f == FAIL_NONE && !t->is_calendar)
+		f = dav_card_serve(call, VIEW_NONE, &text);
 	if (f != FAIL_NONE)
 		return f;
 	call->response->type = t->is_calendar ? TYPE_CALENDAR : TYPE_VCARD;
@@ -180,6 +183,7 @@ static void put_representation(struct dav_call *call, const struct dav_target *t
 enum fail dav_run_put(struct dav_call *call, struct dav_target *t)
 {
 	struct ical_resource after = { 0 };
+	bool is_converted = false;
 	struct resource_edit e;
 	struct resource before;
 	enum fail f;
@@ -197,13 +201,15 @@ enum fail dav_run_put(struct dav_call *call, struct dav_target *t)
 		f = check_conditions(call, e.before ? before.etag : NULL);
 	if (f == FAIL_NONE && dav_has_query(call, "add-zones"))
 		f = add_zones(call, &after);
+	if (f == FAIL_NONE)
+		f = dav_card_keep_version(call, t, e.before, &after, &is_converted);
 	if (f != FAIL_NONE)
 		return f;
 	e.after = &after;
 	f = end_edit(call, t, &e, edit_resource(t->collection, &e, &call->why));
 	if (f != FAIL_NONE)
 		return f;
-	set_tags(call->response, t, e.etag, !e.is_altered); /* RFC 4791 5.3.4 */
+	set_tags(call->response, t, e.etag, !e.is_altered && !is_converted); /* RFC 4791 5.3.4 */
 	if (dav_prefers(call, "return=representation"))
 		put_representation(call, t);
 	return FAIL_NONE;

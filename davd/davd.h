@@ -55,7 +55,7 @@ struct davd_host {
 struct davd_request {
 	enum http_method method;
 	struct view target; /* as received: still percent-encoded */
-	struct view depth, destination, overwrite, prefer, brief, schedule_reply, user_agent;
+	struct view depth, destination, overwrite, prefer, brief, schedule_reply, user_agent, accept;
 	struct view if_match, if_none_match, if_schedule_tag_match;
 	struct view body;
 	struct view link; /* the verified token of a published calendar, whose owner is then the host's `user` */

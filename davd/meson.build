@@ -4,6 +4,7 @@ public = ['davd.h']
 
 davd = static_library('davd',
   'call.c',
+  'cards.c',
   'content.c',
   'directory_book.c',
   'expand.c',

@@ -93,11 +93,14 @@ static enum fail read_data_options(struct dav_call *call, const struct xml_eleme
 {
 	const struct xml_element *data = xml_child(list, CALDAV("calendar-data"));
 	const struct xml_element *expand = xml_child(data, CALDAV("expand"));
+	const struct xml_element *cards = xml_child(list, CARDDAV("address-data"));
 
 	if (names_other_type(data, "text/calendar"))
 		return dav_refuse(call, 403, "<c:supported-calendar-data/>", "only text/calendar is supported");
-	if (names_other_type(xml_child(list, CARDDAV("address-data")), "text/"))
-		return dav_refuse(call, 403, "<a:supported-address-data/>", "only text/vcard is supported");
+	w->card_version = cards ? xml_attribute(cards, "version") : VIEW_NONE;
+	if (names_other_type(cards, "text/") || (w->card_version.len > 0 && !ical_is_any(w->card_version, "3.0 4.0")))
+		return dav_refuse(call, 403, "<a:supported-address-data/>",
+				  "only text/vcard 3.0 and 4.0 are supported");
 	w->is_expanded = expand != NULL;
 	if (expand && !dav_read_range(expand, &w->window.range))
 		return dav_refuse(call, 400, NULL, "expand needs a start and a later end, both in UTC");
@@ -220,6 +223,7 @@ enum fail multistatus_put_item(const struct dav_wanted *w, struct dav_item *item
 	bool has_values;
 
 	item->expansion = w->is_expanded && item->target->kind == DAV_CALENDAR ? &w->window : NULL;
+	item->card_version = w->card_version;
 	begin_response(item, item->resource ? item->resource->name : VIEW(""));
 	before = out->len;
 	buf_puts(out, PROPSTAT_START);

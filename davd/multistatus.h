@@ -12,6 +12,7 @@ struct dav_wanted {
 	bool is_minimal;    /* missing properties are not mentioned (RFC 8144 2.1) */
 	bool is_expanded;   /* calendar data, in this window: */
 	struct ical_window window;
+	struct view card_version; /* "3.0", "4.0", or empty */
 };
 
 /* Reads the DAV:prop, DAV:allprop or DAV:propname in `parent`, which may be NULL; the default is DAV:allprop. */

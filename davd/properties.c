@@ -1,5 +1,6 @@
 #include "davd/properties.h"
 
+#include "davd/cards.h"
 #include "davd/expand.h"
 #include "davd/members.h"
 #include "davd/principals.h"
@@ -314,6 +315,8 @@ static enum fail put_data(struct dav_item *item)
 		f = dav_expand(item, &text);
 	if (f == FAIL_NONE && dav_has_query(item->call, "no-photos"))
 		f = remove_photo(item->call, &text);
+	if (f == FAIL_NONE && !item->target->is_calendar)
+		f = dav_card_serve(item->call, item->card_version, &text);
 	if (f == FAIL_NONE)
 		xml_put_text(item->call->out, text);
 	return f;
@@ -358,8 +361,8 @@ const struct dav_property dav_properties[] = {
 	{ CALDAV("schedule-default-calendar-URL"), put_default_calendar, .kinds = DAV_INBOX },
 	{ PROPERTY_TRANSP, put_transparency, .kinds = DAV_CALENDAR },
 	{ CALDAV("schedule-tag"), put_etag, .kinds = DAV_CALENDAR_OBJECT },
-	/* RFC 6352 6.2, 7.1, 8.3.1 and 10.4.  Cards are not converted, so only the version that all clients read is
-	 * advertised. */
+	/* RFC 6352 6.2, 7.1, 8.3.1 and 10.4.  Only 3.0 is advertised: DAVx5 would else ask for 4.0, and most cards
+	 * would be converted on their way to and from a phone. */
 	{ CARDDAV("addressbook-home-set"), principal_put_contacts_home, .kinds = DAV_PRINCIPAL },
 	{ CARDDAV("supported-address-data"), .kinds = DAV_WITH_CARDS,
 	  .constant = "<a:address-data-type content-type=\"text/vcard\" version=\"3.0\"/>" },

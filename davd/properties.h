@@ -12,6 +12,7 @@ struct dav_item {
 	struct view href;                    /* as the client wrote it; empty: it is derived */
 	struct view text;                    /* of the resource, once it has been read */
 	const struct ical_window *expansion; /* in which its recurrences are expanded; or NULL */
+	struct view card_version;            /* that was asked for; may be empty */
 };
 
 struct dav_property {

@@ -2,7 +2,7 @@ uses = ['lib/base', 'objstore/oid.h', 'mime/encode.h', 'mime/isolation.h', 'mime
   'mime/param.h', 'mime/parse_task.h', 'mime/scan.h', 'mime/text.h',
   'mime/transfer.h', 'mime/base64.h']
 public = ['fields.h', 'files.h', 'itip.h', 'join.h', 'lines.h', 'merge.h', 'occurrences.h', 'resource.h', 'times.h',
-  'version.h', 'zones.h']
+  'vcard.h', 'version.h', 'zones.h']
 
 ical = static_library('calendar_data',
   'fields.c',
@@ -18,6 +18,7 @@ ical = static_library('calendar_data',
   'recurrence.c',
   'resource.c',
   'times.c',
+  'vcard.c',
   'vcard21.c',
   'version.c',
   'zone_trim.c',

@@ -187,6 +187,7 @@ void page_dav_begin(struct http_exchange *x)
 					    .brief = http_field(x, "brief"),
 					    .schedule_reply = http_field(x, "schedule-reply"),
 					    .user_agent = http_field(x, "user-agent"),
+					    .accept = http_field(x, "accept"),
 					    .if_match = http_field(x, "if-match"),
 					    .if_none_match = http_field(x, "if-none-match"),
 					    .if_schedule_tag_match = http_field(x, "if-schedule-tag-match") };

@@ -6,6 +6,8 @@
 #include "ical/files.h"
 #include "ical/itip.h"
 #include "ical/merge.h"
+#include "ical/vcard.h"
+#include "ical/zones.h"
 #include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -29,6 +31,24 @@ static struct ical_resource written(const struct ical_component *root, struct ar
 	return r;
 }
 
+/* A card can be read in the other version, and after it was stored back. */
+static void check_conversion(const struct ical_component *card, struct arena *arena)
+{
+	const struct ical_component *other = written(vcard_convert(card, arena), arena).root;
+
+	assert(vcard_version_of(other) != vcard_version_of(card));
+	if (vcard_version_of(card) == VCARD_4)
+		(void)written(vcard_carry_over(card, other, arena), arena);
+}
+
+static void check_trimming(const struct ical_component *calendar, struct arena *arena)
+{
+	struct ical_component *copy = ical_copy(calendar, arena);
+
+	ical_trim_zones(copy, arena);
+	(void)written(copy, arena);
+}
+
 /* Writing a resource changes none of its fields. */
 static void check_resource(const struct ical_resource *r, struct arena *arena)
 {
@@ -39,8 +59,11 @@ static void check_resource(const struct ical_resource *r, struct arena *arena)
 	for (size_t i = 0; i < before.n; i++)
 		assert(before.at[i].key == after.at[i].key && before.at[i].value == after.at[i].value);
 	assert(fuzz_is_line(ical_title(r->root, arena)));
-	if (r->kind == ICAL_CONTACT)
+	if (r->kind == ICAL_CONTACT) {
+		check_conversion(r->root, arena);
 		return;
+	}
+	check_trimming(r->root, arena);
 	assert(ical_extent(r->root).all.from < ical_extent(r->root).all.to);
 	assert(view_equal(ical_title(written(ical_redact(r->root, arena), arena).root, arena), VIEW("Busy")));
 }

@@ -99,7 +99,7 @@ class Davx5(ReplayCase):
         made = self.propfind(self.contacts_home, ADDRESS_BOOK, depth=1)[path]
         self.assertEqual((made.text("D:displayname"), made.text("A:addressbook-description")), ("Family", "Near and far"))
         formats = self.propfind(path, CAPABILITIES)[path].all("A:supported-address-data/A:address-data-type")
-        # With 4.0 among them, it would write cards that Apple's Contacts does not read.
+        # With 4.0 among them, it would have every card converted.
         self.assertEqual([each.attrib for each in formats], [{"content-type": "text/vcard", "version": "3.0"}])
         self.check_sync(path, ".vcf", lambda uid, title: card(uid, fn=title), "A:addressbook-multiget",
                         '<A:address-data content-type="text/vcard" version="3.0"/>')
