@@ -6,6 +6,7 @@
 #define DAVD_CALL_H
 
 #include "davd/davd.h"
+#include "groupware/birthdays.h"
 #include "lib/xml/xml.h"
 #include "mailbox/users/colleagues.h"
 
@@ -35,6 +36,7 @@ struct dav_call {
 	const struct xml_element *document; /* the request's body; NULL: it has none, or that is no XML */
 	struct groupware_account *account;  /* one is open at a time; or NULL */
 	struct dav_cards *cards;            /* of the directory address book, once it has been read */
+	struct birthdays birthdays;         /* likewise; they live as long as `account` */
 	struct arena arena;
 	struct arena scratch; /* for one resource at a time */
 	size_t listed_bytes, reserved_bytes;

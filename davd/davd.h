@@ -8,6 +8,7 @@
  *         OWNER,NAME/                      a collection of another account, or an own one with a reserved name
  *     /dav/calendars/KEY/inbox/            always empty: invitations are applied at delivery
  *     /dav/calendars/KEY/outbox/           takes free-busy requests (RFC 6638 5)
+ *     /dav/calendars/KEY/birthdays/        those of the user's contacts; generated, and read-only
  *     /dav/contacts/KEY/directory/         the user's colleagues; generated, and read-only
  *
  * Webmail also uses some queries in URLs (docs/reference/webmail.md, "DAV extensions").
@@ -19,8 +20,11 @@
 #include "httpd/exchange.h"
 
 #define DAV_ROOT_PATH "/dav/"
-#define DAV_LINK_PATH "/published/"                                                                /* then TOKEN.ics */
-#define DAV_CLASSES   "1, 3, extended-mkcol, calendar-access, calendar-auto-schedule, addressbook" /* RFC 4918 10.1 */
+#define DAV_LINK_PATH "/published/" /* then TOKEN.ics */
+/* RFC 4918 10.1; Apple's clients use the last three features only if they are named. */
+#define DAV_CLASSES                                                                                                    \
+	"1, 3, extended-mkcol, calendar-access, calendar-auto-schedule, addressbook, "                                 \
+	"calendar-default-alarms, calendarserver-principal-property-search, calendarserver-principal-search"
 #define DAV_METHODS                                                                                                    \
 	(HTTP_GET | HTTP_PUT | HTTP_DELETE | HTTP_POST | HTTP_MOVE | HTTP_PROPFIND | HTTP_PROPPATCH | HTTP_REPORT |    \
 	 HTTP_MKCOL | HTTP_MKCALENDAR)

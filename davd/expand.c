@@ -61,11 +61,13 @@ enum fail dav_expand(struct dav_item *item, struct view *out)
 	struct ical_occurrences found;
 	struct ical_component *calendar;
 	struct buf expanded;
-	enum fail f = resource_find_occurrences(item->target->collection, item->resource, item->expansion,
-						&call->scratch, &found, &call->why);
+	struct collection *c = item->target->collection;
+	enum fail f = ical_parse(item->text, &call->scratch, &calendar, &call->why);
 
-	if (f == FAIL_NONE)
-		f = ical_parse(item->text, &call->scratch, &calendar, &call->why);
+	if (f == FAIL_NONE && c->is_birthdays)
+		f = ical_find_occurrences(calendar, item->expansion, &call->scratch, &found, &call->why);
+	else if (f == FAIL_NONE)
+		f = resource_find_occurrences(c, item->resource, item->expansion, &call->scratch, &found, &call->why);
 	if (f != FAIL_NONE)
 		return f;
 	*out = item->text;

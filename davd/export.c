@@ -44,6 +44,22 @@ static enum fail add_resources(struct dav_call *call, struct collection *c, stru
 	return f;
 }
 
+static enum fail add_birthdays(struct dav_call *call, struct collection *c, struct ical_join *file)
+{
+	struct birthdays all = { 0 };
+	enum fail f = birthdays_list(c, &all, &call->why);
+
+	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++) {
+		struct ical_component *calendar;
+
+		f = ical_parse(all.at[i].text, &call->scratch, &calendar, &call->why);
+		if (f == FAIL_NONE)
+			ical_join_add(file, calendar);
+		arena_reset(&call->scratch);
+	}
+	return f;
+}
+
 /* Subscribers' programs show events, and ignore VFREEBUSY. */
 static void add_period(const struct busy_period *p, int64_t now, struct arena *arena, struct ical_join *file)
 {
@@ -80,7 +96,7 @@ static enum fail put_file(struct dav_call *call, struct collection *c, bool is_b
 {
 	struct ical_join *file = ical_join_create(c->is_calendar);
 	struct collection_properties all = { 0 };
-	enum fail f = is_busy_only ? add_busy_times(call, c, file) : add_resources(call, c, file);
+	enum fail f = (is_busy_only ? add_busy_times : c->is_birthdays ? add_birthdays : add_resources)(call, c, file);
 
 	if (f == FAIL_NONE && !is_busy_only)
 		f = collection_read_properties(c, &all, &call->why);

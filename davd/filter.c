@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "davd/expand.h"
+#include "davd/members.h"
 #include "davd/text_match.h"
 
 #include "lib/base/banned.h"
@@ -234,8 +235,7 @@ static bool test_range(struct filter_test *t, const struct dav_filter *f, struct
 	if (task)
 		window.range = range_for_task(task, f->range);
 	if (t->result == FAIL_NONE)
-		t->result = resource_overlaps(item->target->collection, item->resource, &window, &overlaps,
-					      &item->call->why);
+		t->result = dav_members_overlap(item->call, item->target, item->resource, &window, &overlaps);
 	return overlaps;
 }
 

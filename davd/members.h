@@ -11,6 +11,8 @@ enum fail dav_members_find(struct dav_call *call, const struct dav_target *t, st
 /* The text lives until call->scratch is reset. */
 enum fail dav_members_read(struct dav_call *call, const struct dav_target *t, const struct resource *r,
 			   struct view *out);
+enum fail dav_members_overlap(struct dav_call *call, const struct dav_target *t, const struct resource *r,
+			      const struct ical_window *window, bool *out);
 enum fail dav_members_token(struct dav_call *call, const struct dav_target *t, struct view *out);
 enum fail dav_members_changes(struct dav_call *call, const struct dav_target *t, struct view token,
 			      struct resource_changes *out);

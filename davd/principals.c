@@ -18,6 +18,11 @@ static struct view type_of(const struct colleague *c)
 	return user_is_room(c->record) ? VIEW("ROOM") : VIEW("INDIVIDUAL");
 }
 
+static struct view record_type_of(const struct colleague *c)
+{
+	return user_is_room(c->record) ? VIEW("locations") : VIEW("users");
+}
+
 static struct view address_of(const struct colleague *c)
 {
 	return c->address;
@@ -43,6 +48,11 @@ enum fail principal_put_name(struct dav_item *item)
 enum fail principal_put_type(struct dav_item *item)
 {
 	return put_text(item, type_of);
+}
+
+enum fail principal_put_record_type(struct dav_item *item)
+{
+	return put_text(item, record_type_of);
 }
 
 enum fail principal_put_email(struct dav_item *item)
@@ -130,20 +140,24 @@ static const struct searchable {
 struct principal_search {
 	struct {
 		const struct searchable *property; /* NULL: nothing matches */
+		bool or_address;                   /* it may match the address instead */
 		struct text_match match;
 	} terms[DAV_FILTER_MAX];
 	size_t n;
 	bool is_any;
+	struct view record_type; /* that is wanted; empty: any */
+	uint64_t limit;
 };
 
-static enum fail add_term(struct dav_call *call, struct principal_search *s, const struct xml_element *property,
+static enum fail add_term(struct dav_call *call, struct principal_search *s, struct view property,
 			  struct xml_element match)
 {
 	if (s->n == DAV_FILTER_MAX)
 		return dav_refuse(call, 400, NULL, "the search has more than %u conditions", DAV_FILTER_MAX);
 	for (size_t i = 0; i < N_SEARCHABLE; i++)
-		if (xml_is(property, searchable[i].name))
+		if (view_equal(property, view_str(searchable[i].name)))
 			s->terms[s->n].property = &searchable[i];
+	s->terms[s->n].or_address = xml_is(&match, CALSERV("search-token"));
 	if (view_starts_nocase(match.text, VIEW("mailto:")))
 		match.text = view_from(match.text, strlen("mailto:"));
 	return text_match_read(call, &match, &s->terms[s->n++].match);
@@ -162,29 +176,52 @@ static enum fail read_search(struct dav_call *call, struct principal_search *s)
 		if (!list || !match)
 			return dav_refuse(call, 400, NULL, "a property-search needs a prop and a match");
 		for (const struct xml_element *e = list->children; e && f == FAIL_NONE; e = e->next)
-			f = add_term(call, s, e, *match);
+			f = add_term(call, s, e->name, *match);
 	}
+	return f;
+}
+
+/* Each word must be in the name or the address.  The context says which field is being filled in. */
+static enum fail read_words(struct dav_call *call, struct principal_search *s)
+{
+	const struct view context = xml_attribute(call->document, "context");
+	const struct xml_element *limit = xml_child(xml_child(call->document, CALSERV("limit")), CALSERV("nresults"));
+	enum fail f = FAIL_NONE;
+
+	s->record_type = ical_is_any(context, "attendee user") ? VIEW("users")
+			 : ical_is(context, "location")        ? VIEW("locations")
+							       : context;
+	(void)view_decimal(xml_trimmed(limit), DAV_PRINCIPALS_MAX, &s->limit);
+	for (const struct xml_element *e = call->document->children; e && f == FAIL_NONE; e = e->next)
+		if (xml_is(e, CALSERV("search-token")))
+			f = add_term(call, s, VIEW(PROPERTY_TITLE), *e);
 	return f;
 }
 
 static bool is_found(const struct principal_search *s, const struct colleague *c)
 {
+	if (s->record_type.len > 0 && !view_equal(s->record_type, record_type_of(c)))
+		return false;
 	for (size_t i = 0; i < s->n; i++) {
 		const struct searchable *p = s->terms[i].property;
+		const struct text_match *m = &s->terms[i].match;
+		const bool matches = (p && text_match_test(m, p->text_of(c))) ||
+				     (s->terms[i].or_address && text_match_test(m, c->address));
 
-		if ((p && text_match_test(&s->terms[i].match, p->text_of(c))) == s->is_any)
+		if (matches == s->is_any)
 			return s->is_any;
 	}
 	return s->n == 0 || !s->is_any;
 }
 
-enum fail principal_report_search(struct dav_call *call, struct dav_target *t)
+static enum fail run_search(struct dav_call *call, struct dav_target *t,
+			    enum fail (*read)(struct dav_call *call, struct principal_search *s))
 {
-	struct principal_search s = { 0 };
+	struct principal_search s = { .limit = DAV_PRINCIPALS_MAX };
 	struct dav_wanted wanted;
 	struct colleague c;
 	size_t n = 0;
-	enum fail f = read_search(call, &s);
+	enum fail f = read(call, &s);
 
 	if (f == FAIL_NONE)
 		f = dav_wanted_read(call, call->document, &wanted);
@@ -196,7 +233,7 @@ enum fail principal_report_search(struct dav_call *call, struct dav_target *t)
 
 		if (!is_found(&s, &c))
 			continue;
-		if (n++ == DAV_PRINCIPALS_MAX) {
+		if (n++ == s.limit) {
 			multistatus_put_truncation(call, t);
 			break;
 		}
@@ -205,6 +242,16 @@ enum fail principal_report_search(struct dav_call *call, struct dav_target *t)
 	}
 	multistatus_end(call);
 	return f;
+}
+
+enum fail principal_report_search(struct dav_call *call, struct dav_target *t)
+{
+	return run_search(call, t, read_search);
+}
+
+enum fail principal_report_words(struct dav_call *call, struct dav_target *t)
+{
+	return run_search(call, t, read_words);
 }
 
 enum fail principal_report_searchable(struct dav_call *call, struct dav_target *t)

@@ -7,6 +7,7 @@
 /* For the table of properties. */
 enum fail principal_put_name(struct dav_item *item);
 enum fail principal_put_type(struct dav_item *item);
+enum fail principal_put_record_type(struct dav_item *item);
 enum fail principal_put_addresses(struct dav_item *item);
 enum fail principal_put_email(struct dav_item *item);
 /* Only the user's own principal has these. */
@@ -19,5 +20,7 @@ enum fail principal_put_directory(struct dav_item *item);
 /* For the table of reports (RFC 3744 9.4, 9.5). */
 enum fail principal_report_search(struct dav_call *call, struct dav_target *t);
 enum fail principal_report_searchable(struct dav_call *call, struct dav_target *t);
+/* The search by words with which Apple's clients complete guests and rooms. */
+enum fail principal_report_words(struct dav_call *call, struct dav_target *t);
 
 #endif

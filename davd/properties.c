@@ -6,6 +6,7 @@
 #include "davd/principals.h"
 #include "davd/report.h"
 #include "groupware/share.h"
+#include "lib/base/calendar.h"
 #include "mailbox/quota.h"
 
 #include "lib/base/banned.h"
@@ -166,7 +167,7 @@ static enum fail put_display_name(struct dav_item *item)
 static enum fail put_token(struct dav_item *item)
 {
 	struct view token;
-	const enum fail f = dav_members_token(item->call, item->target, &token);
+	const enum fail f = item->lacks_token ? FAIL_NOTFOUND : dav_members_token(item->call, item->target, &token);
 
 	if (f == FAIL_NONE)
 		xml_put_text(item->call->out, token);
@@ -264,8 +265,9 @@ static enum fail put_sharees(struct dav_item *item)
 {
 	struct collection *c = item->target->collection;
 
-	return share_is_allowed(c->account) ? share_each(c, put_sharee, item->call->out, &item->call->why)
-					    : FAIL_NOTFOUND;
+	return share_is_allowed(c->account) && !c->is_birthdays
+		       ? share_each(c, put_sharee, item->call->out, &item->call->why)
+		       : FAIL_NOTFOUND;
 }
 
 /* Resources. ------------------------------------------------------------------------------------------------------- */
@@ -275,6 +277,15 @@ static enum fail put_etag(struct dav_item *item)
 	buf_putc(item->call->out, '"');
 	buf_puts(item->call->out, item->resource->etag);
 	buf_putc(item->call->out, '"');
+	return FAIL_NONE;
+}
+
+/* A generated resource has no such time. */
+static enum fail put_last_modified(struct dav_item *item)
+{
+	if (item->resource->stamp == 0)
+		return FAIL_NOTFOUND;
+	buf_puts(item->call->out, calendar_http_date(version_stamp_time(item->resource->stamp)).s);
 	return FAIL_NONE;
 }
 
@@ -328,6 +339,7 @@ const struct dav_property dav_properties[] = {
 	{ PROPERTY_TITLE, put_display_name, .kinds = DAV_PRINCIPAL | DAV_STORED | DAV_DIRECTORY,
 	  .is_in_allprop = true },
 	{ DAV("getetag"), put_etag, .kinds = DAV_MEMBER, .is_in_allprop = true },
+	{ DAV("getlastmodified"), put_last_modified, .kinds = DAV_MEMBER, .is_in_allprop = true },
 	{ DAV("getcontenttype"), put_content_type, .kinds = DAV_MEMBER, .is_in_allprop = true },
 	{ DAV("getcontentlength"), put_content_length, .kinds = DAV_MEMBER, .is_in_allprop = true },
 	{ DAV("quota-used-bytes"), put_quota_used, .kinds = DAV_HOME | DAV_STORED },
@@ -377,6 +389,7 @@ const struct dav_property dav_properties[] = {
 	/* Apple's extensions */
 	{ CALSERV("getctag"), put_token, .kinds = DAV_WITH_MEMBERS },
 	{ CALSERV("email-address-set"), principal_put_email, .kinds = DAV_PRINCIPAL | DAV_STORED },
+	{ CALSERV("record-type"), principal_put_record_type, .kinds = DAV_PRINCIPAL },
 	{ CARDDAV("directory-gateway"), principal_put_directory, .kinds = DAV_PRINCIPAL },
 	{ PROPERTY_COLOR, put_color, .kinds = DAV_STORED, .is_in_allprop = true },
 	{ PROPERTY_ALARM_TIMED, put_timed_alarm, .kinds = DAV_HOME | DAV_CALENDAR },

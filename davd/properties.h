@@ -13,6 +13,7 @@ struct dav_item {
 	struct view text;                    /* of the resource, once it has been read */
 	const struct ical_window *expansion; /* in which its recurrences are expanded; or NULL */
 	struct view card_version;            /* that was asked for; may be empty */
+	bool lacks_token;                    /* its state cannot be told now */
 };
 
 struct dav_property {

@@ -73,11 +73,29 @@ static enum fail put_special(struct dav_call *call, const struct dav_wanted *wan
 	return multistatus_put_item(wanted, &(struct dav_item){ call, &t });
 }
 
+/* Contacts that cannot be read now must not cost the user the list of calendars.  The calendar is then listed without
+ * the properties that depend on them, since clients delete a collection that is missing. */
+static enum fail put_birthdays(struct dav_call *call, const struct dav_wanted *wanted, const struct dav_target *home)
+{
+	struct dav_target t = dav_target_in_home(home, collection_leaf(VIEW(BIRTHDAYS_NAME)), &call->arena);
+	struct dav_item item = { call, &t };
+	struct view token;
+	bool has_any = true;
+	const enum fail f = dav_target_open(call, &t, false);
+
+	if (f != FAIL_NONE || !t.collection->is_birthdays)
+		return f;
+	item.lacks_token = birthdays_state(t.collection, &token, &has_any, &call->why) != FAIL_NONE;
+	return has_any ? multistatus_put_item(wanted, &item) : FAIL_NONE;
+}
+
 /* The own collections come first, because some clients use only the first address book. */
 static enum fail put_home(struct dav_call *call, const struct dav_wanted *wanted, const struct dav_target *home)
 {
 	enum fail f = put_collections_of(call, wanted, home, home->owner);
 
+	if (f == FAIL_NONE && home->is_calendar)
+		f = put_birthdays(call, wanted, home);
 	if (f == FAIL_NONE)
 		f = put_shared(call, wanted, home);
 	if (f == FAIL_NONE)

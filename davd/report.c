@@ -182,7 +182,7 @@ static enum fail report_sync(struct dav_call *call, struct dav_target *t)
 static enum fail report_free_busy(struct dav_call *call, struct dav_target *t)
 {
 	const struct xml_element *e = xml_child(call->document, CALDAV("time-range"));
-	struct busy_periods busy;
+	struct busy_periods busy = { 0 };
 	struct ical_span range;
 	enum fail f;
 
@@ -190,7 +190,8 @@ static enum fail report_free_busy(struct dav_call *call, struct dav_target *t)
 		return dav_refuse(call, 403, "<d:supported-report/>", "this is not a collection");
 	if (!e || !dav_read_range(e, &range))
 		return dav_refuse(call, 400, NULL, "the query needs a time range in UTC");
-	f = free_busy_of_calendar(t->collection, range, &call->arena, &busy, &call->why);
+	f = t->collection->is_birthdays ? FAIL_NONE
+					: free_busy_of_calendar(t->collection, range, &call->arena, &busy, &call->why);
 	if (f != FAIL_NONE)
 		return f == FAIL_REFUSED ? dav_refuse(call, 403, TOO_MANY, "%s", call->why.text) : f;
 	call->response->status = 200;
@@ -214,6 +215,7 @@ static const struct {
 	{ CARDDAV("addressbook-query"), DAV_WITH_CARDS, report_query },
 	{ DAV("sync-collection"), DAV_WITH_MEMBERS, report_sync },
 	{ DAV("principal-property-search"), DAV_PLAIN | DAV_PRINCIPAL, principal_report_search },
+	{ CALSERV("calendarserver-principal-search"), DAV_PLAIN | DAV_PRINCIPAL, principal_report_words },
 	{ DAV("principal-search-property-set"), DAV_PLAIN | DAV_PRINCIPAL, principal_report_searchable },
 };
 

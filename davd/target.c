@@ -173,11 +173,24 @@ enum fail dav_open_account(struct dav_call *call, struct view owner, bool is_wri
 	enum fail f = FAIL_NOTFOUND;
 
 	groupware_close(&call->account);
+	call->birthdays = (struct birthdays){ 0 };
 	if (is_own || !(h->is_restricted || (h->is_delegate && directory_may_open(call->directory, owner, h->user))))
 		f = groupware_open(h->node, &access, &call->account, &call->why);
 	if (!is_own && (f == FAIL_NOTFOUND || f == FAIL_LOCKED))
 		return fail_with(&call->why, FAIL_NOTFOUND, "there is no such account here");
 	return f;
+}
+
+static enum fail find_collection(struct dav_call *call, struct dav_target *t)
+{
+	const enum fail f = collection_find(call->account, t->name, &t->collection, &call->why);
+
+	if (f != FAIL_NOTFOUND || !view_equal(t->name, VIEW(BIRTHDAYS_NAME)) || !view_equal(t->owner, call->host->user))
+		return f;
+	if (call->request->method & (HTTP_PUT | HTTP_DELETE | HTTP_MOVE | HTTP_POST))
+		return dav_deny(call, "the server generates this calendar; change the birthdays in the contacts");
+	t->collection = birthdays_calendar(call->account);
+	return FAIL_NONE;
 }
 
 enum fail dav_target_open(struct dav_call *call, struct dav_target *t, bool is_writing)
@@ -188,7 +201,7 @@ enum fail dav_target_open(struct dav_call *call, struct dav_target *t, bool is_w
 		return FAIL_NONE;
 	f = dav_open_account(call, t->owner, is_writing);
 	if (f == FAIL_NONE)
-		f = collection_find(call->account, t->name, &t->collection, &call->why);
+		f = find_collection(call, t);
 	if (f == FAIL_NOTFOUND) /* one text, which does not tell whether the account exists */
 		return fail_with(&call->why, f, "there is no such collection, or it is not shared with you");
 	return f;

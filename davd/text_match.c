@@ -1,16 +1,21 @@
 #include "davd/text_match.h"
 
+#include "mime/accents.h"
 #include "mime/mime.h"
 
 #include "lib/base/banned.h"
 
 #define TEXT_MAX 1000u /* bytes that are searched for; ours */
 
-/* Text that is not UTF-8 is folded as ASCII. */
+/* Text that is not UTF-8 is folded as ASCII.  A search for a part of a text also ignores accents, as that of mail does.
+ */
 static void fold(const struct text_match *m, struct view text, struct buf *out)
 {
-	if (m->collation == COLLATION_UNICODE && mime_fold(VIEW("utf-8"), text, out) == FAIL_NONE)
+	if (m->collation == COLLATION_UNICODE && mime_fold(VIEW("utf-8"), text, out) == FAIL_NONE) {
+		if (m->type != MATCH_EQUALS)
+			(void)accents_strip(out);
 		return;
+	}
 	buf_put(out, text);
 	for (size_t i = 0; i < out->len && m->collation != COLLATION_OCTET; i++)
 		out->at[i] = ascii_lower(out->at[i]);

@@ -9,6 +9,7 @@
 
 #define KEPT_MS    (30 * 60000) /* after the last request; ours: clients poll every 15 minutes */
 #define KEPT_BYTES (128u << 20) /* of all indexes; ours */
+#define MEMOS      16384u       /* ours: most accounts of a large site have a slot to themselves */
 
 struct turn {
 	pthread_mutex_t *lock;
@@ -34,6 +35,9 @@ struct groupware {
 	pthread_mutex_t lock;
 	struct cached_account *accounts; /* least recently used first */
 	size_t bytes;
+	struct memo {
+		uint64_t state, value;
+	} memos[MEMOS];
 };
 
 /* Turns. ----------------------------------------------------------------------------------------------------------- */
@@ -78,6 +82,25 @@ void cache_end_turn(struct cached_account *c, enum turn_kind kind)
 struct resource_index **cache_indexes(struct cached_account *c)
 {
 	return &c->indexes;
+}
+
+void cache_remember(struct cached_account *c, uint64_t state, uint64_t value)
+{
+	pthread_mutex_lock(&c->groupware->lock);
+	c->groupware->memos[state % MEMOS] = (struct memo){ state, value };
+	pthread_mutex_unlock(&c->groupware->lock);
+}
+
+bool cache_recall(struct cached_account *c, uint64_t state, uint64_t *out)
+{
+	struct memo m;
+
+	pthread_mutex_lock(&c->groupware->lock);
+	m = c->groupware->memos[state % MEMOS];
+	pthread_mutex_unlock(&c->groupware->lock);
+	if (m.state == state)
+		*out = m.value;
+	return m.state == state;
 }
 
 static void destroy_account(struct groupware *g, struct cached_account *c)

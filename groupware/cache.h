@@ -22,4 +22,9 @@ void cache_end_turn(struct cached_account *c, enum turn_kind kind);
 /* Returns the head of the account's list of indexes.  During TURN_TO_INDEX. */
 struct resource_index **cache_indexes(struct cached_account *c);
 
+/* Keep and find a number that was derived from the state with the hash `state`.  It outlasts the account's entry, so a
+ * client that polls seldom makes no index be read again.  It may be forgotten at any time. */
+void cache_remember(struct cached_account *c, uint64_t state, uint64_t value);
+bool cache_recall(struct cached_account *c, uint64_t state, uint64_t *out);
+
 #endif

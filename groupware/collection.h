@@ -18,6 +18,7 @@ struct collection {
 	bool is_calendar;
 	unsigned rights;   /* the user's; they include RIGHTS_TO_READ */
 	bool is_unsettled; /* private: concurrent versions could not be merged, and that is not tried again */
+	bool is_birthdays; /* it is generated (birthdays.h) */
 	struct collection *next;
 };
 

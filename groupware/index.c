@@ -1,6 +1,7 @@
 #include "groupware/index.h"
 
 #include "groupware/account.h"
+#include "groupware/birthdays.h"
 #include "groupware/stored.h"
 #include "lib/base/array.h"
 #include "lib/base/log.h"
@@ -123,7 +124,7 @@ struct resource index_copy_out(struct groupware_account *a, const struct index_e
 
 static size_t entry_bytes(const struct index_entry *e)
 {
-	return sizeof(*e) + e->resource.name.len + e->resource.uid.len + e->addresses.room +
+	return sizeof(*e) + e->resource.name.len + e->resource.uid.len + e->addresses.room + e->birthday.room +
 	       INDEX_KEYS * sizeof(struct index_chain);
 }
 
@@ -213,6 +214,8 @@ static void add_entry(struct resource_index *x, const struct message *m, const s
 	e->modseq = m->uid > 0 ? m->modseq : UINT64_MAX;
 	e->is_private = v->resource.kind != ICAL_CONTACT && ical_is_private(v->resource.root);
 	note_addresses(e, v->resource.root);
+	buf_init(&e->birthday, SIZE_MAX);
+	birthday_note(v->resource.root, &e->birthday);
 	HASH_ADD(hh, x->entries, resource.place, PLACE_KEY_LEN, e);
 	for (enum index_key key = 0; key < INDEX_KEYS; key++)
 		if (key_of(e, key).len > 0)
@@ -230,6 +233,7 @@ static void remove_entry(struct resource_index *x, struct index_entry *e)
 	free_windows(x, &e->windows);
 	x->bytes -= entry_bytes(e);
 	buf_finish(&e->addresses);
+	buf_finish(&e->birthday);
 	mem_free(e);
 }
 

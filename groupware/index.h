@@ -30,6 +30,7 @@ struct index_entry {
 	uint64_t modseq; /* UINT64_MAX if it is pending */
 	bool is_private;
 	struct buf addresses; /* of a contact, one on each line */
+	struct buf birthday;  /* of a contact (birthdays.h) */
 	struct known_window *windows;
 	struct index_entry *same_hash[INDEX_KEYS];
 	UT_hash_handle hh; /* by guid and UID */

@@ -1,10 +1,12 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/xml', 'objstore', 'mailbox', 'mime', 'ical', 'msgtrace', 'replicate',
   'replicate/cluster', 'queue', 'services/system', 'services/credentials/web_secrets.h']
-public = ['collection.h', 'contacts.h', 'edit.h', 'free_busy.h', 'groupware.h', 'importer.h', 'moved.h', 'receive.h',
+public = ['birthdays.h',
+  'collection.h', 'contacts.h', 'edit.h', 'free_busy.h', 'groupware.h', 'importer.h', 'moved.h', 'receive.h',
   'resource.h', 'room.h', 'schedule.h', 'share.h', 'subscription.h']
 
 groupware = static_library('groupware',
   'account.c',
+  'birthdays.c',
   'cache.c',
   'collection.c',
   'conflict_notice.c',

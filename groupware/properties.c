@@ -107,7 +107,7 @@ static void put_title(const struct collection *c, bool is_others, struct propert
 	if (title.len == 0 && collection_is_default(c->name))
 		title = c->is_calendar ? VIEW("Calendar") : VIEW("Contacts");
 	if (title.len == 0)
-		title = collection_leaf(c->name);
+		title = c->is_birthdays ? VIEW("Birthdays") : collection_leaf(c->name);
 	if (is_others)
 		title = join(title, VIEW(" ("), directory_address(a->directory, a->owner), VIEW(")"), &a->arena);
 	put_property(l, (struct collection_property){ VIEW(PROPERTY_TITLE), title });
@@ -132,7 +132,7 @@ enum fail collection_read_properties(struct collection *c, struct collection_pro
 	struct home *own = NULL;
 	enum fail f;
 
-	if (collection_is_calendar(c->name) && !collection_has_originals(c->name)) {
+	if (c->is_birthdays || (collection_is_calendar(c->name) && !collection_has_originals(c->name))) {
 		make_room(&all, 1, &a->arena);
 		put_property(&all, (struct collection_property){ VIEW(PROPERTY_TRANSP), VIEW("transparent") });
 	}
@@ -172,6 +172,8 @@ bool collection_takes(const struct collection *c, struct collection_properties a
 
 	if (!c->is_calendar || kind == ICAL_CONTACT)
 		return !c->is_calendar && kind == ICAL_CONTACT;
+	if (c->is_birthdays)
+		return kind == ICAL_EVENT;
 	return kinds.len == 0 || view_search(kinds, 0, view_str(ical_kind_name(kind))) != SIZE_MAX;
 }
 

@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "httpd/exchange_state.h"
 #include "httpd/session.h"
@@ -245,19 +244,6 @@ static void set_default(struct http_exchange *x, const char *name, const char *v
 		http_set_field(x, name, view_str(value));
 }
 
-/* "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110 5.6.7), regardless of locale. */
-static void set_date(struct http_exchange *x)
-{
-	time_t now = (time_t)clock_unix_s(x->session->clock);
-	char text[64];
-	struct tm t;
-
-	(void)gmtime_r(&now, &t);
-	(void)snprintf(text, sizeof(text), "%s, %02d %s %04d %02d:%02d:%02d GMT", calendar_weekday_name(t.tm_wday),
-		       t.tm_mday, calendar_month_name(t.tm_mon), t.tm_year + 1900, t.tm_hour, t.tm_min, t.tm_sec);
-	http_set_field(x, "Date", view_str(text));
-}
-
 static void begin_answer(struct http_exchange *x, unsigned status, const char *type, uint64_t length)
 {
 	assert(x->status == 0);
@@ -265,7 +251,7 @@ static void begin_answer(struct http_exchange *x, unsigned status, const char *t
 	x->length = length;
 	if (!x->session)
 		return;
-	set_date(x);
+	http_set_field(x, "Date", view_str(calendar_http_date(clock_unix_s(x->session->clock)).s));
 	if (type)
 		http_set_field(x, "Content-Type", view_str(type));
 	set_default(x, "Cache-Control", x->tag.len ? "no-cache" : "no-store");

@@ -193,7 +193,7 @@ static const struct http_route *admit(struct http_exchange *x, const struct head
 		route->set_fields(x);
 	if (r->method == HTTP_OPTIONS && !(route && route->methods & HTTP_OPTIONS)) {
 		set_allow(x, route);
-		answer_nothing(x, 204);
+		answer_nothing(x, route ? 200 : 204); /* gateways for phones take only 200 for a success */
 	} else if (!r->secure && !r->local && !(route && route->in_clear)) {
 		send_to_https(x, h);
 	} else if (!route) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "ical/fields.h"
+#include "ical/vcard.h"
 #include "ical/vcard21.h"
 #include "lib/base/array.h"
 #include "lib/base/text.h"
@@ -194,40 +195,14 @@ static void offer(struct file_reading *r, struct view text, struct view block)
 
 /* Cards. ----------------------------------------------------------------------------------------------------------- */
 
-/* Cuts the next part off a structured value. */
-static struct view cut_part(struct view *rest)
-{
-	const struct view text = *rest;
-	size_t len = 0;
-
-	while (len < text.len && text.at[len] != ';')
-		len += text.at[len] == '\\' ? 2 : 1;
-	*rest = view_from(text, len + 1);
-	return view_sub(text, 0, len);
-}
-
 /* Version 3.0 requires FN.  Phones omit it from a card that has only a number. */
 static struct view with_name(struct view card, struct arena *arena)
 {
-	static const char *const sources[] = { "N", "ORG", "EMAIL", "TEL" };
-	struct view name = VIEW("");
-	struct buf text;
+	struct ical_component *parsed;
 
-	if (find_value(card, "FN", arena).len > 0)
+	if (find_value(card, "FN", arena).len > 0 || ical_parse(card, arena, &parsed, NULL) != FAIL_NONE)
 		return card;
-	buf_init(&text, SIZE_MAX);
-	for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]) && name.len == 0; i++) {
-		struct view parts = find_value(card, sources[i], arena);
-		const struct view first = cut_part(&parts), given = i == 0 ? cut_part(&parts) : VIEW("");
-
-		buf_put(&text, given);
-		buf_putc(&text, ' ');
-		buf_put(&text, first);
-		name = view_trim(buf_view(&text));
-	}
-	card = add_missing(card, "FN", name, arena);
-	buf_finish(&text);
-	return card;
+	return add_missing(card, "FN", ical_escape(vcard_name(parsed, arena), arena), arena);
 }
 
 static void read_card(struct file_reading *r, struct view card)

@@ -37,6 +37,39 @@ static struct view keep(struct buf *b, struct arena *arena)
 	return text;
 }
 
+/* Names. ----------------------------------------------------------------------------------------------------------- */
+
+/* Cuts the next part off a structured value. */
+static struct view cut_part(struct view *rest)
+{
+	const struct view text = *rest;
+	size_t len = 0;
+
+	while (len < text.len && text.at[len] != ';')
+		len += text.at[len] == '\\' ? 2 : 1;
+	*rest = view_from(text, len + 1);
+	return view_sub(text, 0, len);
+}
+
+struct view vcard_name(const struct ical_component *card, struct arena *arena)
+{
+	static const char *const sources[] = { "N", "ORG", "EMAIL", "TEL" };
+	struct view name = view_trim(ical_value(card, "FN"));
+
+	for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]) && name.len == 0; i++) {
+		struct view parts = ical_value(card, sources[i]);
+		const struct view first = cut_part(&parts), given = i == 0 ? cut_part(&parts) : VIEW("");
+		struct buf text;
+
+		buf_init(&text, SIZE_MAX);
+		buf_put(&text, given);
+		buf_putc(&text, ' ');
+		buf_put(&text, first);
+		name = view_trim(keep(&text, arena));
+	}
+	return ical_text(name, arena);
+}
+
 /* Dates. ----------------------------------------------------------------------------------------------------------- */
 
 bool vcard_date_exists(struct vcard_date d)

@@ -17,6 +17,9 @@ struct ical_component *vcard_convert(const struct ical_component *card, struct a
 struct ical_component *vcard_carry_over(const struct ical_component *stored, const struct ical_component *edited,
 					struct arena *arena);
 
+/* Returns the name to show: FN, or else what N, ORG, EMAIL or TEL give. */
+struct view vcard_name(const struct ical_component *card, struct arena *arena);
+
 struct vcard_date {
 	unsigned year, month, day; /* year 0: unknown */
 };

@@ -2,6 +2,9 @@
 
 #include <assert.h>
 
+#include <stdio.h>
+#include <time.h>
+
 #include "lib/base/banned.h"
 
 #define MONTHS   12
@@ -39,4 +42,15 @@ int calendar_find_month(struct view text)
 int calendar_find_weekday(struct view text)
 {
 	return find(text, weekdays, WEEKDAYS);
+}
+
+struct http_date calendar_http_date(int64_t time)
+{
+	struct http_date date;
+	struct tm t = { 0 };
+
+	(void)gmtime_r(&(time_t){ time }, &t);
+	(void)snprintf(date.s, sizeof(date.s), "%s, %02d %s %04d %02d:%02d:%02d GMT", calendar_weekday_name(t.tm_wday),
+		       t.tm_mday, calendar_month_name(t.tm_mon), t.tm_year + 1900, t.tm_hour, t.tm_min, t.tm_sec);
+	return date;
 }

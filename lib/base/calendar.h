@@ -12,4 +12,9 @@ const char *calendar_weekday_name(int weekday);
 int calendar_find_month(struct view text);
 int calendar_find_weekday(struct view text);
 
+/* Returns "Sun, 06 Nov 1994 08:49:37 GMT" for a Unix time (RFC 9110 5.6.7). */
+struct http_date {
+	char s[64];
+} calendar_http_date(int64_t time);
+
 #endif

@@ -1,6 +1,8 @@
 """CalDAV and CardDAV at one node: discovery, resources, collections and reports."""
 
+import email.utils
 import itertools
+import time
 import unittest
 
 from case import ADA, BOB, NodeCase, needs, run_client
@@ -68,7 +70,7 @@ class Protocol(NodeCase):
         self.assertNotIn("xml", self.dav.request("GET", "/").expect(200, 302).headers.get("Content-Type", ""))
 
     def test_options_names_the_features(self):
-        headers = self.dav.request("OPTIONS", self.dav.calendar).expect(204).headers
+        headers = self.dav.request("OPTIONS", self.dav.calendar).expect(200).headers
         self.assertLessEqual({"1", "calendar-access", "calendar-auto-schedule", "addressbook"},
                              set(headers["DAV"].split(", ")))
         self.assertLessEqual({"PROPFIND", "REPORT", "MKCALENDAR", "PUT"}, set(headers["Allow"].split(", ")))
@@ -122,6 +124,20 @@ class Protocol(NodeCase):
         self.assertEqual(self.dav.multiget(path, *self.dav.etags(path)),
                          {f"{name}.vcf": text for name, text in cards.items()})
         self.assertTrue(self.dav.get(path + "old.vcf").headers["Content-Type"].startswith("text/vcard"))
+
+    def test_a_resource_says_when_it_was_last_modified(self):
+        path = self.calendar(a=event("a")) + "a.ics"
+        modified = email.utils.parsedate_to_datetime(self.describe(path, "D:getlastmodified").text("D:getlastmodified"))
+        self.assertAlmostEqual(modified.timestamp(), time.time(), delta=600)
+
+    def test_a_search_in_unicode_ignores_accents(self):
+        path = self.calendar(a=event("a", summary="Café in Köln"), b=event("b", summary="Cafeteria"))
+        for word, names in (("koln", ["a.ics"]), ("CAFÉ", ["a.ics", "b.ics"])):
+            match = f'<C:prop-filter name="SUMMARY"><C:text-match collation="i;unicode-casemap">{word}</C:text-match>'
+            content = (f'{prop("D:getetag")}<C:filter><C:comp-filter name="VCALENDAR"><C:comp-filter name="VEVENT">{match}'
+                       "</C:prop-filter></C:comp-filter></C:comp-filter></C:filter>")
+            found = self.dav.report(path, "C:calendar-query", content).responses()
+            self.assertEqual(sorted(each.name for each in found.values()), names)
 
     def test_a_large_resource_comes_back(self):
         text = card("large", photo=";ENCODING=b:" + "\r\n ".join(["A" * 72] * 40000))

@@ -41,7 +41,7 @@ class ReplayCase(OfficeCase):
 
     def classes(self, path):
         """Returns the words of the DAV field in the answer to OPTIONS."""
-        return set(",".join(self.send("OPTIONS", path).expect(200, 204).headers.get_all("DAV")).replace(" ", "").split(","))
+        return set(",".join(self.send("OPTIONS", path).expect(200).headers.get_all("DAV")).replace(" ", "").split(","))
 
     def of_type(self, responses, kind):
         return {path: each for path, each in responses.items() if kind in each.names("D:resourcetype/*")}
