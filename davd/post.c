@@ -4,6 +4,7 @@
 #include "groupware/receive.h"
 #include "groupware/share.h"
 #include "groupware/subscription.h"
+#include "mailbox/users/grantees.h"
 
 #include "lib/base/banned.h"
 
@@ -11,17 +12,21 @@
 
 /* Sharing. --------------------------------------------------------------------------------------------------------- */
 
-/* A user shares with colleagues and their domain, but can revoke whatever an administrator has granted. */
+/* A user shares with colleagues, their groups and their domain, but can revoke any grant. */
 static enum fail find_sharee(struct dav_call *call, const struct dav_target *t, struct view address, bool is_revoked,
 			     struct acl_person *out)
 {
 	const struct view owner = directory_address(call->directory, t->owner);
+	const struct view domain = view_from(owner, view_find(owner, 0, '@'));
 	struct directory_user user;
 	struct colleague colleague;
 
+	if (grantee_find_group(call->directory, address, is_revoked, &call->arena, out) &&
+	    !directory_user_by_address(call->directory, address, &user) &&
+	    (is_revoked || view_equal(view_from(out->name, view_find(out->name, 1, '@')), domain)))
+		return FAIL_NONE;
 	*out = (struct acl_person){ address };
-	if (view_starts(address, VIEW("@")) &&
-	    (is_revoked || view_equal(address, view_from(owner, view_find(owner, 0, '@')))))
+	if (view_starts(address, VIEW("@")) && (is_revoked || view_equal(address, domain)))
 		return FAIL_NONE;
 	if (!directory_user_by_address(call->directory, address, &user) || view_equal(user.name, t->owner) ||
 	    !(is_revoked || colleague_find(call->directory, &call->viewer, user.name, &colleague)))

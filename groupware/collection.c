@@ -4,6 +4,7 @@
 #include "groupware/subscription.h"
 #include "lib/base/printable.h"
 #include "lib/base/user_input.h"
+#include "mailbox/users/grantees.h"
 
 #include "lib/base/banned.h"
 
@@ -20,15 +21,15 @@ enum fail collection_mailbox(struct collection *c, struct mailbox **out, struct 
 static unsigned granted_rights(const struct groupware_account *a, const struct mailbox *m)
 {
 	struct directory_user user;
-	struct view domain;
+	struct acl_grant grant;
+	unsigned rights = 0;
 
 	if (!m || !directory_user(a->directory, a->user, &user))
 		return 0;
-	domain = user.address;
-	while (view_find(domain, 0, '@') < domain.len)
-		(void)view_cut(&domain, '@');
-	return acl_collection_rights(a->home, &mailbox_info(m)->id, &(struct acl_person){ user.name, user.created },
-				     domain);
+	for (unsigned at = 0; acl_next(a->home, &mailbox_info(m)->id, &at, &grant);)
+		if (grantee_includes(a->directory, &grant, user.name))
+			rights |= grant.rights;
+	return rights;
 }
 
 enum fail collection_find(struct groupware_account *a, struct view name, struct collection **out, struct failure *why)

@@ -1,6 +1,7 @@
 #include "groupware/share.h"
 
 #include "groupware/account.h"
+#include "mailbox/users/grantees.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
 #include "services/credentials/web_secrets.h"
@@ -72,12 +73,10 @@ enum fail share_each(struct collection *c, void (*each)(void *ctx, struct view a
 	const enum fail f = collection_mailbox(c, &m, why);
 
 	for (unsigned at = 0; f == FAIL_NONE && m && acl_next(a->home, &mailbox_info(m)->id, &at, &grant);) {
-		struct directory_user person;
+		const struct view address = grantee_address(a->directory, &grant);
 
-		if (view_starts(grant.who, VIEW("@")))
-			each(ctx, grant.who, grant.rights);
-		else if (directory_user(a->directory, grant.who, &person) && grant.since >= person.created)
-			each(ctx, person.address, grant.rights);
+		if (address.len > 0)
+			each(ctx, address, grant.rights);
 	}
 	return f;
 }

@@ -14,7 +14,8 @@
 /* True if the account's user may share its collections.  As with mail, the members of a shared mailbox may not. */
 bool share_is_allowed(const struct groupware_account *a);
 
-/* Replaces the rights of a user or of @DOMAIN; 0 revokes them.  FAIL_REFUSED: the account is sealed, or a limit. */
+/* Replaces the rights of a grantee (mailbox/users/grantees.h); 0 revokes them.  FAIL_REFUSED: the account is sealed, or
+ * a limit. */
 enum fail share_set_rights(struct collection *c, const struct acl_person *person, unsigned rights, bool *has_changed,
 			   struct failure *why);
 /* Calls each() for the collection's grants, with the grantee's address or @DOMAIN. */

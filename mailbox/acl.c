@@ -209,20 +209,6 @@ unsigned acl_rights(const struct home *h, const struct guid *mailbox, const stru
 	return l && read_line(l, &line) && is_for(&line, person) && counts(h, &line) ? line.grant.rights : 0;
 }
 
-unsigned acl_collection_rights(const struct home *h, const struct guid *collection, const struct acl_person *person,
-			       struct view domain)
-{
-	struct buf everyone;
-	unsigned rights;
-
-	buf_init(&everyone, SIZE_MAX);
-	buf_printf(&everyone, "@%.*s", VIEW_FMT(domain));
-	rights = acl_rights(h, collection, person) |
-		 acl_rights(h, collection, &(struct acl_person){ .name = buf_view(&everyone) });
-	buf_finish(&everyone);
-	return rights;
-}
-
 bool acl_shares_any(const struct home *h, const struct acl_person *person)
 {
 	const struct line_range grants = home_line_range(h, "setting", VIEW(GRANTS));

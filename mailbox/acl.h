@@ -61,16 +61,13 @@ struct acl_grant {
 	struct view who;
 	unsigned rights; /* never 0 */
 	int64_t since;
-	bool is_on_collection; /* no mail protocol takes notice of it; `who` may then be @DOMAIN */
+	bool is_on_collection; /* no mail protocol takes notice of it; `who` may then be a set (users/grantees.h) */
 };
 
 /* Reads the mailbox's next valid grant (A1), starting at line *at, and advances *at.  False: no more grants. */
 bool acl_next(const struct home *h, const struct guid *mailbox, unsigned *at, struct acl_grant *out);
 /* Returns the user's rights on the mailbox. */
 unsigned acl_rights(const struct home *h, const struct guid *mailbox, const struct acl_person *person);
-/* The same for a collection (collection.h), which may also be shared with the user's whole domain. */
-unsigned acl_collection_rights(const struct home *h, const struct guid *collection, const struct acl_person *person,
-			       struct view domain);
 /* True if any mailbox with mail is shared with the user. */
 bool acl_shares_any(const struct home *h, const struct acl_person *person);
 /* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; if there is none, only a member

@@ -12,7 +12,8 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'd
   'users/local_senders.h', 'users/gradual_migration.h', 'users/passkeys.h', 'users/placement.h', 'users/released.h',
   'users/other_servers.h', 'users/passed_on.h', 'users/readers.h', 'users/references.h', 'users/shared_mailbox.h',
   'users/room_policy.h', 'users/senders.h', 'users/suspension.h', 'users/user_names.h', 'users/web_login.h', 'voucher.h',
-  'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/groups.h', 'users/sent_policy.h',
+  'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/grantees.h',
+  'users/groups.h', 'users/sent_policy.h',
   'webhook_address.h', 'change_source.h', 'collection.h', 'newest.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h',
   'past_uids.h', 'vanished.h']
 
@@ -123,6 +124,7 @@ mailbox = static_library('mailbox',
   'users/domain_alias.c',
   'users/absence.c',
   'users/full_name.c',
+  'users/grantees.c',
   'users/groups.c',
   'users/ldap_link.c',
   'users/local_senders.c',

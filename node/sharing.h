@@ -29,7 +29,7 @@ void sharing_forget(struct sharing *s, struct view user);
  * union of the rights on those mailboxes.  The names are valid only during the call. */
 void sharing_each_owner(struct sharing *s, const struct acl_person *person,
 			void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx);
-/* The same for calendars and address books.  `person` may be named @DOMAIN. */
+/* The same for calendars and address books.  `person` may be a set (mailbox/users/grantees.h). */
 void sharing_each_collection_owner(struct sharing *s, const struct acl_person *person,
 				   void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx);
 /* True if the initial scan is complete. */

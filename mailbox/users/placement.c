@@ -200,7 +200,7 @@ static bool hosts_guest(const struct directory *d, const struct node_id *server,
 
 		if (guest && own_role(d, server, guest) != PLACEMENT_NONE)
 			return true;
-		if (view_starts(name, VIEW("@"))) /* a whole domain, whose users may be on any server */
+		if (view_starts(name, VIEW("@"))) /* a domain or a group, whose users may be on any server */
 			return drain_of(node_record(d, server)) == DRAIN_NONE;
 	}
 	return false;

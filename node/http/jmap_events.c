@@ -15,6 +15,7 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/table.h"
 #include "mailbox/users/delegates.h"
+#include "mailbox/users/grantees.h"
 #include "node/http/api.h"
 #include "node/http/jmap_shared_states.h"
 #include "node/http/pages.h"
@@ -304,9 +305,18 @@ struct collection_news {
 static void wake_grantee(void *collection_news, const struct acl_grant *grant)
 {
 	const struct collection_news *news = collection_news;
+	struct directory_targets members;
+	struct arena arena;
 
-	if (grant->is_on_collection)
-		wake_for_collections(news->events, news->directory, grant->who);
+	if (!grant->is_on_collection)
+		return;
+	wake_for_collections(news->events, news->directory, grant->who);
+	arena_init(&arena);
+	members = grantee_members(news->directory, grant, &arena);
+	for (unsigned i = 0; i < members.n; i++)
+		if (members.at[i].user.len > 0)
+			wake_for_collections(news->events, news->directory, members.at[i].user);
+	arena_finish(&arena);
 }
 
 static void note_collections(struct jmap_events *e, struct view user, const struct home *h)

@@ -3,6 +3,7 @@
 #include "groupware/share.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/users/delegates.h"
+#include "mailbox/users/grantees.h"
 #include "node/budget.h"
 #include "node/catch_up.h"
 #include "node/http/client_request.h"
@@ -42,6 +43,7 @@ static bool reserve(struct davd_host *dav, size_t total)
 struct sharer_walk {
 	void (*each)(void *ctx, struct view owner);
 	void *ctx;
+	struct sharing *sharing;
 };
 
 static void pass_sharer(void *ctx, struct view owner, unsigned rights)
@@ -52,11 +54,23 @@ static void pass_sharer(void *ctx, struct view owner, unsigned rights)
 	walk->each(walk->ctx, owner);
 }
 
-/* A grant to the domain also applies to users who were created after it. */
+static void walk_group(void *ctx, const struct record *alias)
+{
+	struct sharer_walk *walk = ctx;
+	struct acl_person group;
+	struct arena arena;
+
+	arena_init(&arena);
+	group = grantee_of_group(alias, &arena);
+	sharing_each_collection_owner(walk->sharing, &group, pass_sharer, walk);
+	arena_finish(&arena);
+}
+
+/* A grant to the domain or to a group also applies to users who were created after it. */
 static void each_sharer(struct davd_host *dav, void (*each)(void *ctx, struct view owner), void *ctx)
 {
 	struct node *n = ((struct dav_node_host *)dav)->node;
-	struct sharer_walk walk = { each, ctx };
+	struct sharer_walk walk = { each, ctx, n->sharing };
 	struct directory_user user;
 	const struct record *owner;
 	struct directory *d;
@@ -72,6 +86,7 @@ static void each_sharer(struct davd_host *dav, void (*each)(void *ctx, struct vi
 		sharing_each_collection_owner(n->sharing, &(struct acl_person){ user.name, user.created }, pass_sharer,
 					      &walk);
 		sharing_each_collection_owner(n->sharing, &domain, pass_sharer, &walk);
+		directory_each_alias_above(d, user.address, walk_group, &walk);
 	}
 	directory_unref(&d);
 }

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import itertools
+import time
 import unittest
 
 from case import ADA, BOB, PASSWORDS, NodeCase
@@ -96,6 +97,47 @@ class Office(NodeCase):
         hrefs = f"<D:href>{self.ada.calendar}own.ics</D:href><D:href>{self.bob.calendars}{ADA},default/own.ics</D:href>"
         found = self.bob.report(self.bob.calendar, "C:calendar-multiget", prop("C:calendar-data") + hrefs).responses()
         self.assertEqual([response.status for response in found.values()], [403, 403])
+
+    def test_a_grant_to_a_group_follows_its_members_but_not_its_address(self):
+        group = "crew@example.org"
+        self.node.cli("alias", "add", group, ADA, BOB)
+        own = self.ada.mkcalendar("crew")
+        self.ada.share(own, group, "read").expect(204)
+        self.assertIn(f"{ADA} {group} lr /calendars/crew", self.node.cli("share", "list", ADA).stdout)
+        self.await_listed(self.bob, f"{self.bob.calendars}{ADA},crew/")
+
+        def readers():
+            return [dav.request("PROPFIND", f"{dav.calendars}{ADA},crew/").status == 207 for dav in (self.bob, self.cleo)]
+
+        self.assertEqual(readers(), [True, False])
+        self.node.cli("alias", "add", group, CLEO)
+        self.node.cli("alias", "remove", group, BOB)
+        self.assertEqual(readers(), [False, True])
+        self.await_listed(self.cleo, f"{self.cleo.calendars}{ADA},crew/")
+        self.node.cli("share", "remove", ADA, "/calendars/crew", group)
+        self.assertEqual(readers(), [False, False])
+        self.node.cli("share", "add", ADA, "/calendars/crew", group)
+        self.assertEqual(readers(), [False, True])
+        granted = int(time.time())
+        self.node.cli("alias", "remove", group)
+        until("the grant is older", lambda: int(time.time()) > granted)
+        self.node.cli("alias", "add", group, BOB, CLEO)
+        self.assertEqual(readers(), [False, False])
+
+    def test_apples_search_finds_colleagues_and_rooms_by_words(self):
+        self.node.cli("user", "add", "zoe@example.org", "--name", "Zoë Bergström", "--password-stdin", given="a new secret\n")
+        self.node.cli("room", "add", "bergen@example.org")
+
+        def found(context, *words):
+            tokens = "".join(f"<S:search-token>{word}</S:search-token>" for word in words)
+            body = xml("S:calendarserver-principal-search", tokens + prop("S:record-type"), f'context="{context}"')
+            answer = self.ada.request("REPORT", "/dav/principals/", body)
+            return {each.name: each.text("S:record-type") for each in answer.responses().values()}
+
+        self.assertEqual(found("attendee", "bergstrom", "zoe@"), {"zoe@example.org": "users"})
+        self.assertEqual(found("location", "berg"), {"bergen@example.org": "locations"})
+        self.assertEqual(found("attendee", "berg", "nobody"), {})
+        self.assertEqual(found("attendee", "olga"), {})
 
     def test_a_reader_reads_and_chooses_a_name_of_their_own(self):
         own, name = self.share(BOB, "lr", a=event("a"))

@@ -9,6 +9,7 @@
 #include "mailbox/acl.h"
 #include "mailbox/collection.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/users/grantees.h"
 #include "mailbox/users/suspension.h"
 #include "replicate/cluster/account_index.h"
 
@@ -104,14 +105,23 @@ static enum fail change_once(struct sharing *s, bool *done, struct failure *why)
 	return f;
 }
 
-/* Finds a user or, for a collection, @DOMAIN. */
+/* Finds a user or, for a collection, a group or @DOMAIN. */
 static bool find_grantee(struct sharing *s, const struct command_args *args, struct directory_user *out)
 {
 	const struct view who = view_str(args->words[2]);
+	struct acl_person group;
 	struct address domain;
 
-	if (!view_starts(who, VIEW("@")) || !mailbox_name_is_collection(view_str(args->words[1])))
-		return directory_user(s->directory, who, out);
+	if (directory_user(s->directory, who, out))
+		return true;
+	if (!mailbox_name_is_collection(view_str(args->words[1])))
+		return false;
+	if (grantee_find_group(s->directory, who, s->rights == 0, s->arena, &group)) {
+		*out = (struct directory_user){ .name = group.name, .created = group.created };
+		return true;
+	}
+	if (!view_starts(who, VIEW("@")))
+		return false;
 	if (directory_read_address(s->directory, who, s->arena, &domain, NULL) != FAIL_NONE)
 		return false;
 	*out = (struct directory_user){ .name = domain.whole };
@@ -232,7 +242,7 @@ COMMAND(share_add, "share add", HELP_ACCESS, HOLDER_OF_USER,
 		   "mailboxes), x (delete or rename) and a (administer).  The default is lrs.\n"
 		   "Replaces WHO's previous rights on the mailbox.  MAILBOX may be a calendar, such\n"
 		   "as /calendars/default, or an address book, such as /contacts/default; lr reads\n"
-		   "it, lrswite changes it, and WHO may be @DOMAIN.");
+		   "it, lrswite changes it, and WHO may be a group or @DOMAIN.");
 
 static int run_share_remove(struct command_ctx *ctx, const struct command_args *args)
 {
@@ -264,8 +274,8 @@ static void put_grant(struct listing *l, const struct mailbox_info *info, const 
 			buf_putc(&rights, letters.at[i]);
 	(void)json_array_append_new(l->array, json_pack("{s:o, s:o, s:o, s:o}", "user", json_make_text(l->owner),
 							"mailbox", json_make_text(info->name), "with",
-							json_make_text(directory_address(l->directory, grant->who)),
-							"rights", json_make_text(buf_view(&rights))));
+							json_make_text(grantee_address(l->directory, grant)), "rights",
+							json_make_text(buf_view(&rights))));
 	buf_finish(&rights);
 	buf_finish(&letters);
 }
@@ -279,13 +289,9 @@ static enum fail put_mailboxes(struct listing *l, struct home *home, struct sour
 
 		if (f != FAIL_NONE)
 			return f;
-		for (unsigned at = 0; acl_next(home, &mailbox_info(mailbox)->id, &at, &grant);) {
-			struct directory_user person;
-
-			if (view_starts(grant.who, VIEW("@")) ||
-			    (directory_user(l->directory, grant.who, &person) && grant.since >= person.created))
+		for (unsigned at = 0; acl_next(home, &mailbox_info(mailbox)->id, &at, &grant);)
+			if (grantee_address(l->directory, &grant).len > 0)
 				put_grant(l, mailbox_info(mailbox), &grant);
-		}
 	}
 	return FAIL_NONE;
 }
