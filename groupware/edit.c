@@ -170,7 +170,8 @@ static enum fail add_edit(struct editing *t, struct resource_edit *e, struct fai
 	if (f != FAIL_NONE)
 		return f;
 	before = previous.name.len > 0 ? &previous : NULL;
-	stamp = version_next_stamp(before, clock_unix_s(host->clock), rng_u64(host->rng));
+	stamp = version_next_stamp(before, clock_unix_s(host->clock),
+				   e->fingerprint ? e->fingerprint : rng_u64(host->rng));
 	if (t->collection->is_calendar && !e->is_silent)
 		f = add_messages(t, before, stamp, e, &after, why);
 	if (f != FAIL_NONE || !e->after)

@@ -13,6 +13,7 @@ struct resource_edit {
 	const struct ical_resource *after; /* NULL: it is deleted */
 	bool is_silent;                    /* no scheduling message is sent */
 	struct version_map heard;          /* added to that of the version (ical/itip.h) */
+	uint64_t fingerprint;              /* unless 0, the random bits of its stamp (import_rules.h) */
 
 	/* The results. */
 	char etag[ETAG_LEN + 1];

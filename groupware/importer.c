@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "ical/archive.h"
 #include "ical/files.h"
 #include "lib/base/array.h"
 
@@ -9,66 +10,12 @@
 
 #define TRIES_MAX 10u /* of a batch, while other nodes change its resources */
 
-/* Which copy is newer. --------------------------------------------------------------------------------------------- */
-
-/* vCard also writes "2027-01-04T09:00:00.5Z". */
-static int64_t time_of(struct view value)
-{
-	uint8_t plain[sizeof("20270104T090000") - 1];
-	struct ical_time t;
-	size_t len = 0;
-
-	for (size_t i = 0; i < value.len && len < sizeof(plain); i++)
-		if (value.at[i] != '-' && value.at[i] != ':')
-			plain[len++] = value.at[i];
-	return ical_time_parse(view_of(plain, len), &t) ? t.wall : ICAL_TIME_MIN;
-}
-
-/* ICAL_TIME_MIN: it does not say. */
-static int64_t last_modified(const struct ical_resource *r)
-{
-	int64_t last = time_of(ical_value(r->root, "REV"));
-
-	ICAL_EACH_INSTANCE(c, r->root) {
-		const int64_t time = time_of(ical_value(c, "LAST-MODIFIED"));
-
-		last = time > last ? time : last;
-	}
-	return last;
-}
-
-/* Some clients drop the time when they edit; then that of the edit counts. */
-static bool is_newer(const struct ical_resource *r, const struct version *stored)
-{
-	const uint32_t sequence = ical_sequence(ical_main(r->root)),
-		       here = ical_sequence(ical_main(stored->resource.root));
-	const int64_t stated = last_modified(&stored->resource);
-
-	if (sequence != here)
-		return sequence > here;
-	return last_modified(r) > (stated != ICAL_TIME_MIN ? stated : version_stamp_time(version_newest_stamp(stored)));
-}
-
-static struct view without_stamps(const struct ical_component *root, struct arena *arena)
-{
-	struct ical_component *copy = ical_copy(root, arena);
-
-	ICAL_EACH_INSTANCE(c, copy)
-		ical_remove(c, "DTSTAMP");
-	return ical_write(copy, arena);
-}
-
-/* Many feeds give each event the time of the request as its DTSTAMP. */
-static bool differs(const struct ical_resource *r, const struct version *stored, struct arena *arena)
-{
-	return !view_equal(without_stamps(r->root, arena), without_stamps(stored->resource.root, arena));
-}
-
 /* Batches. --------------------------------------------------------------------------------------------------------- */
 
 /* One attempt to store the batch. */
 struct batch_attempt {
 	const struct import_destination *to;
+	struct import_traits *traits;
 	struct collection *target, *others; /* `others` may include the target */
 	struct collection_properties properties;
 	struct resource_edit *edits;
@@ -107,8 +54,8 @@ static enum fail plan_update(struct batch_attempt *b, struct collection *in, str
 
 	arena_init(&arena);
 	f = resource_read(in, edit.before, &arena, &stored, why);
-	is_due = f == FAIL_NONE &&
-		 (b->to->mode == IMPORT_MIRROR ? differs(edit.after, &stored, &arena) : is_newer(edit.after, &stored));
+	is_due = f == FAIL_NONE && (b->to->mode == IMPORT_MIRROR ? import_differs(edit.after, &stored)
+								 : import_is_newer(edit.after, &stored));
 	arena_finish(&arena);
 	if (!is_due) {
 		b->tally.kept++;
@@ -123,21 +70,43 @@ static enum fail plan_update(struct batch_attempt *b, struct collection *in, str
 	return edit_resource(in, &edit, why);
 }
 
-static enum fail plan_edit(struct batch_attempt *b, const struct ical_resource *r, struct failure *why)
+/* The batch stays as it is, for another attempt. */
+static enum fail adapt(struct batch_attempt *b, const struct ical_resource *given, struct ical_resource *r,
+		       struct failure *why)
+{
+	struct groupware_account *a = b->target->account;
+	bool is_changed;
+	enum fail f;
+
+	*r = *given;
+	if (b->to->mode == IMPORT_MIRROR)
+		return FAIL_NONE;
+	r->root = ical_copy(given->root, &a->arena);
+	is_changed = import_take_over(a, b->to->former_address, r, &a->arena);
+	f = import_recognize(b->traits, b->target, r, &a->arena, &is_changed, why);
+	return f == FAIL_NONE && is_changed ? ical_resource_parse(ical_write(r->root, &a->arena), &a->arena, r, why)
+					    : f;
+}
+
+static enum fail plan_edit(struct batch_attempt *b, const struct ical_resource *given, struct failure *why)
 {
 	struct arena *arena = &b->target->account->arena;
 	struct resource *before = arena_room(arena, sizeof(*before));
+	struct ical_resource *r = arena_room(arena, sizeof(*r));
+	struct resource_edit edit = { .after = r, .is_silent = true };
 	struct collection *in;
-	const enum fail f = find_stored(b, r->uid, &in, before, why);
+	enum fail f = adapt(b, given, r, why);
 
-	if (f == FAIL_NONE)
-		return plan_update(b, in, (struct resource_edit){ .before = before, .after = r, .is_silent = true },
-				   why);
-	if (f != FAIL_NOTFOUND)
+	if (f != FAIL_NONE)
 		return f;
+	edit.fingerprint = import_fingerprint(r);
+	f = find_stored(b, r->uid, &in, before, why);
+	edit.before = f == FAIL_NONE ? before : NULL;
+	if (f != FAIL_NOTFOUND)
+		return f == FAIL_NONE ? plan_update(b, in, edit, why) : f;
+	edit.name = edit_derive_name(r, arena);
 	if (collection_takes(b->target, b->properties, r->kind))
-		b->edits[b->n_edits++] =
-			(struct resource_edit){ edit_derive_name(r, arena), .after = r, .is_silent = true };
+		b->edits[b->n_edits++] = edit;
 	else
 		refuse(b, r, "the collection does not take this kind of entry; choose another");
 	return FAIL_NONE;
@@ -162,7 +131,8 @@ static enum fail apply_edits(struct batch_attempt *b, struct failure *why)
 
 static enum fail try_batch(struct importer *s, struct groupware_account *a, struct failure *why)
 {
-	struct batch_attempt b = { &s->to, .edits = arena_room(&a->arena, s->n_batch * sizeof(b.edits[0])) };
+	struct batch_attempt b = { &s->to, &s->traits,
+				   .edits = arena_room(&a->arena, s->n_batch * sizeof(b.edits[0])) };
 	struct import_tally *sum = s->to.tally;
 	enum fail f = collection_find(a, s->to.collection, &b.target, why);
 
@@ -237,6 +207,7 @@ enum fail importer_put(struct importer *s, struct view text, struct failure *why
 void importer_finish(struct importer *s)
 {
 	mem_free(s->batch);
+	import_traits_finish(&s->traits);
 	arena_finish(&s->arena);
 }
 
@@ -279,6 +250,15 @@ static void skip_in_file(void *file_import, struct view title, const char *cause
 	to->refuse(to->ctx, title, cause);
 }
 
+/* A mirror reports only what it lacks. */
+static void warn_of_file(void *file_import, struct view title, const char *cause)
+{
+	const struct import_destination *to = &((struct file_import *)file_import)->importer.to;
+
+	if (to->mode != IMPORT_MIRROR)
+		to->refuse(to->ctx, title, cause);
+}
+
 static int compare_uids(const void *a, const void *b)
 {
 	return view_compare(*(const struct view *)a, *(const struct view *)b);
@@ -317,7 +297,8 @@ static enum fail read_file(const struct import_destination *to, struct buf *file
 
 	parse_scope_enter(&scope, to->access.owner);
 	ical_file_decode(file);
-	f = ical_file_read(buf_view(file), &(struct ical_file_reader){ take, skip_in_file, &s }, why);
+	s.importer.to.former_address = ical_file_owner(buf_view(file), &s.arena);
+	f = ical_file_read(buf_view(file), &(struct ical_file_reader){ take, skip_in_file, warn_of_file, &s }, why);
 	parse_scope_leave(&scope);
 	f = f == FAIL_NONE ? s.result : f;
 	if (f == FAIL_NONE)
@@ -333,12 +314,36 @@ static enum fail read_file(const struct import_destination *to, struct buf *file
 	return f;
 }
 
+static enum fail read_archive(const struct import_destination *to, struct view archive, struct failure *why)
+{
+	struct buf members, file;
+	struct parse_scope scope;
+	enum fail f;
+
+	buf_init(&members, SIZE_MAX);
+	buf_init(&file, SIZE_MAX);
+	parse_scope_enter(&scope, to->access.owner);
+	f = ical_unpack(archive, collection_is_calendar(to->collection), &members, why);
+	parse_scope_leave(&scope);
+	for (struct packet_reader rest = { buf_view(&members) }; rest.rest.len > 0 && f == FAIL_NONE;) {
+		buf_clear(&file);
+		buf_put(&file, packet_bytes(&rest, UINT32_MAX));
+		f = read_file(to, &file, take_from_file, why);
+	}
+	buf_finish(&file);
+	buf_finish(&members);
+	return f;
+}
+
 /* The entries that a mirror is to lose may take the space that its new ones need.  Then they are deleted first. */
 enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why)
 {
 	const uint64_t was_missing = to->tally->missing;
-	enum fail f = read_file(to, file, take_from_file, why);
+	enum fail f;
 
+	if (to->mode != IMPORT_MIRROR && ical_is_archive(buf_view(file)))
+		return read_archive(to, buf_view(file), why);
+	f = read_file(to, file, take_from_file, why);
 	if (f != FAIL_FULL || to->mode != IMPORT_MIRROR)
 		return f;
 	to->tally->missing = was_missing;

@@ -6,6 +6,7 @@
 #define GROUPWARE_IMPORTER_H
 
 #include "groupware/edit.h"
+#include "groupware/import_rules.h"
 
 #define IMPORT_BATCH_RESOURCES 1000u      /* ours */
 #define IMPORT_BATCH_BYTES     (8u << 20) /* ours */
@@ -27,9 +28,10 @@ struct import_destination {
 	struct view collection;
 	enum import_mode mode;
 	struct import_tally *tally; /* is added to */
-	/* Called for each resource that is left out. */
+	/* Called for each resource that is left out, and for one of a file that may not be as it was meant. */
 	void (*refuse)(void *ctx, struct view title, const char *cause);
 	void *ctx;
+	struct view former_address; /* of the owner, at the source; may be empty */
 };
 
 /* Starts as zeros, except for `to`, which may change after a flush. */
@@ -38,6 +40,7 @@ struct importer {
 	struct ical_resource *batch;
 	size_t n_batch, batch_bytes;
 	struct arena arena;
+	struct import_traits traits; /* of to.collection; import_traits_finish forgets them */
 };
 
 /* Adds a well-formed resource with a UID. */
@@ -46,8 +49,9 @@ enum fail importer_put(struct importer *s, struct view text, struct failure *why
 enum fail importer_flush(struct importer *s, struct failure *why);
 void importer_finish(struct importer *s);
 
-/* Imports an .ics or .vcf file, which it converts to UTF-8 in place.  IMPORT_MIRROR also deletes what the file lacks,
- * unless something was left out.  FAIL_REFUSED: it is no such file. */
+/* Imports an .ics, .vcf or .csv file, which it converts to UTF-8 in place; or, except as a mirror, those in a ZIP
+ * archive. IMPORT_MIRROR also deletes what the file lacks, unless something was left out.  FAIL_REFUSED: it is no such
+ * file. */
 enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why);
 
 #endif

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/xml', 'objstore', 'mailbox', 'mime', 'ical', 'msgtrace', 'replicate',
   'replicate/cluster', 'queue', 'services/system', 'services/credentials/web_secrets.h']
-public = ['birthdays.h',
+public = ['birthdays.h', 'import_rules.h',
   'collection.h', 'contacts.h', 'edit.h', 'free_busy.h', 'groupware.h', 'importer.h', 'moved.h', 'receive.h',
   'resource.h', 'room.h', 'schedule.h', 'share.h', 'subscription.h']
 
@@ -13,6 +13,7 @@ groupware = static_library('groupware',
   'contacts.c',
   'edit.c',
   'free_busy.c',
+  'import_rules.c',
   'importer.c',
   'index.c',
   'moved.c',

@@ -5,9 +5,12 @@
 
 #include <stdlib.h>
 
+#include "ical/contact_table.h"
 #include "ical/fields.h"
+#include "ical/repair.h"
 #include "ical/vcard.h"
 #include "ical/vcard21.h"
+#include "ical/zones.h"
 #include "lib/base/array.h"
 #include "lib/base/text.h"
 #include "objstore/oid.h"
@@ -22,6 +25,7 @@ struct block {
 	struct view id; /* its UID or TZID */
 	bool is_override;
 	uint64_t sequence;
+	struct view stamp; /* its DTSTAMP */
 };
 
 struct block_list {
@@ -33,6 +37,11 @@ struct file_reading {
 	const struct ical_file_reader *reader;
 	struct arena arena;
 	struct block_list instances, zones;
+	struct undefined_zone {
+		struct view id;
+		bool is_known;
+	} undefined[ICAL_ZONES_MAX];
+	size_t n_undefined;
 	bool is_stopped;
 };
 
@@ -130,6 +139,21 @@ struct view ical_file_property(struct view text, const char *name, struct arena 
 	return ical_text(find_value(as_utf8(head, arena), name, arena), arena);
 }
 
+struct view ical_file_owner(struct view text, struct arena *arena)
+{
+	struct view owner = ical_file_property(text, "X-OWNER", arena);
+
+	if (view_starts_nocase(owner, VIEW("mailto:")))
+		return view_from(owner, strlen("mailto:"));
+	owner = ical_file_property(text, "X-WR-CALNAME", arena);
+	return view_find(owner, 0, '@') < owner.len && view_find(owner, 0, ' ') == owner.len ? owner : VIEW("");
+}
+
+bool ical_uid_is_derived(struct view uid)
+{
+	return oid_of_hex(uid, &(struct oid){ 0 });
+}
+
 /* The UID ignores what changes with each export, so that a second import finds the first. */
 static struct view derive_uid(struct view block, struct arena *arena)
 {
@@ -175,6 +199,63 @@ static struct view with_uid(struct view block, struct arena *arena)
 						       : add_missing(block, "UID", derive_uid(block, arena), arena);
 }
 
+/* Each zone is looked up once, and so is named once if it is unknown. */
+static bool is_known_zone(struct file_reading *r, struct view id, const struct ical_resource *resource)
+{
+	struct failure notice;
+	bool is_known;
+
+	for (size_t i = 0; i < r->n_undefined; i++)
+		if (view_equal(r->undefined[i].id, id))
+			return r->undefined[i].is_known;
+	if (r->n_undefined == ICAL_ZONES_MAX)
+		return true;
+	is_known = ical_zone_is_known(id, &r->arena);
+	r->undefined[r->n_undefined++] = (struct undefined_zone){ arena_copy(&r->arena, id), is_known };
+	if (is_known)
+		return true;
+	(void)fail_with(&notice, FAIL_REFUSED,
+			"the time zone \"%.*s\" is unknown, so all times in it are taken as local times; check them",
+			VIEW_FMT(view_head(id, 100)));
+	r->reader->warn(r->reader->ctx, ical_title(resource->root, &r->arena), notice.text);
+	return false;
+}
+
+/* True if it names a zone as Windows does, and does not define it.  Most clients know only the names of IANA. */
+static bool lacks_windows_zone(struct file_reading *r, const struct ical_resource *resource, struct arena *arena)
+{
+	struct view last = VIEW("");
+	bool lacks = false;
+
+	ICAL_EACH_INSTANCE(c, resource->root)
+		ICAL_EACH_LINE(l, c) {
+			const struct view id = ical_param(l, "TZID");
+
+			if (id.len == 0 || view_equal(id, last))
+				continue;
+			last = id;
+			lacks |= !ical_find_zone(resource->root, id, arena) && is_known_zone(r, id, resource) &&
+				 view_find(id, 0, ' ') < id.len;
+		}
+	return lacks;
+}
+
+static enum fail parse_and_repair(struct file_reading *r, struct view text, struct arena *arena,
+				  struct ical_resource *out, struct failure *why)
+{
+	const enum fail f = ical_resource_parse(text, arena, out, why);
+	bool is_changed;
+
+	if (f != FAIL_NONE || out->kind == ICAL_CONTACT)
+		return f;
+	is_changed = repair_repeated_dates(out->root, arena);
+	if (lacks_windows_zone(r, out, arena)) {
+		ical_add_zones(out->root, NULL, arena);
+		is_changed = true;
+	}
+	return is_changed ? ical_resource_parse(ical_write(out->root, arena), arena, out, why) : FAIL_NONE;
+}
+
 static void offer(struct file_reading *r, struct view text, struct view block)
 {
 	struct ical_resource resource;
@@ -183,7 +264,7 @@ static void offer(struct file_reading *r, struct view text, struct view block)
 	struct view title;
 
 	arena_init(&arena);
-	if (ical_resource_parse(text, &arena, &resource, &why) == FAIL_NONE) {
+	if (parse_and_repair(r, text, &arena, &resource, &why) == FAIL_NONE) {
 		r->is_stopped = !r->reader->take(r->reader->ctx, &resource);
 	} else {
 		title = find_value(block, "SUMMARY", &arena);
@@ -218,10 +299,18 @@ static void read_card(struct file_reading *r, struct view card)
 		vcard21_convert(card, &converted);
 		card = with_name(buf_view(&converted), &arena);
 	}
-	card = with_uid(as_utf8(card, &arena), &arena);
+	card = with_uid(repair_line_breaks(as_utf8(card, &arena), &arena), &arena);
 	offer(r, card, card);
 	buf_finish(&converted);
 	arena_finish(&arena);
+}
+
+static bool read_row(void *file_reading, struct view card)
+{
+	struct file_reading *r = file_reading;
+
+	read_card(r, card);
+	return !r->is_stopped;
 }
 
 /* Calendars. ------------------------------------------------------------------------------------------------------- */
@@ -232,7 +321,7 @@ static void add_block(struct block_list *l, struct block b)
 	l->at[l->n++] = b;
 }
 
-/* The master with the highest SEQUENCE comes first. */
+/* The master with the highest SEQUENCE comes first, and of those the one with the latest DTSTAMP. */
 static int by_id(const void *a, const void *b)
 {
 	const struct block *x = a, *y = b;
@@ -240,8 +329,10 @@ static int by_id(const void *a, const void *b)
 
 	if (order || x->is_override != y->is_override)
 		return order ? order : x->is_override - y->is_override;
-	return x->sequence != y->sequence ? (x->sequence < y->sequence) - (x->sequence > y->sequence)
-					  : view_compare(x->text, y->text);
+	if (x->sequence != y->sequence)
+		return x->sequence < y->sequence ? 1 : -1;
+	return x->is_override || view_equal(x->stamp, y->stamp) ? view_compare(x->text, y->text)
+								: view_compare(y->stamp, x->stamp);
 }
 
 static void put_block(struct view text, struct buf *out)
@@ -327,6 +418,7 @@ static void add_instance(struct file_reading *r, struct view text)
 	struct block b = { text, find_value(text, "UID", &r->arena),
 			   find_value(text, "RECURRENCE-ID", &r->arena).at != NULL };
 
+	b.stamp = find_value(text, "DTSTAMP", &r->arena);
 	(void)view_decimal(find_value(text, "SEQUENCE", &r->arena), UINT64_MAX, &b.sequence);
 	add_block(&r->instances, b);
 }
@@ -342,7 +434,7 @@ static void read_block(struct file_reading *r, struct view first, struct view bl
 		add_block(&r->zones,
 			  (struct block){ block, ical_text(find_value(block, "TZID", &r->arena), &r->arena) });
 	} else if (is_mark(first, "BEGIN", "VEVENT VTODO VJOURNAL", &r->arena)) {
-		add_instance(r, with_uid(block, &r->arena));
+		add_instance(r, with_uid(repair_line_breaks(block, &r->arena), &r->arena));
 	} else {
 		r->reader->skip(r->reader->ctx, VIEW(""), "free-busy and availability data is not imported");
 	}
@@ -383,7 +475,7 @@ enum fail ical_file_read(struct view text, const struct ical_file_reader *reader
 	if (ical_is(ical_file_property(text, "VERSION", &r.arena), "1.0"))
 		f = fail_with(why, FAIL_REFUSED,
 			      "it is in the old format vCalendar 1.0; export it as iCalendar (.ics)");
-	else if (!read_blocks(&r, text))
+	else if (!read_blocks(&r, text) && !contact_table_read(text, reader, read_row, &r))
 		f = fail_with(why, FAIL_REFUSED,
 			      "it is neither an iCalendar file nor a vCard file; export it as .ics or .vcf");
 	read_events(&r);

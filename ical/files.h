@@ -1,4 +1,4 @@
-/* ical/files.h - divides the .ics and .vcf files that programs export into resources.  In a node, a helper
+/* ical/files.h - divides the .ics, .vcf and .csv files that programs export into resources.  In a node, a helper
  * converts charsets (mime/isolation.h), so calls may block. */
 #ifndef ICAL_FILES_H
 #define ICAL_FILES_H
@@ -11,6 +11,8 @@ struct ical_file_reader {
 	/* Called for each event or contact that cannot be read: its title or UID, which may be empty, and the reason.
 	 */
 	void (*skip)(void *ctx, struct view title, const char *why);
+	/* Called likewise for one that is taken, but may not be as it was meant. */
+	void (*warn)(void *ctx, struct view title, const char *why);
 	void *ctx;
 };
 
@@ -19,8 +21,12 @@ void ical_file_decode(struct buf *text);
 /* Returns the text of a property in the head of a decoded calendar file, such as X-WR-CALNAME; empty if there is none.
  */
 struct view ical_file_property(struct view text, const char *name, struct arena *arena);
-/* Reads a decoded file.  Each resource has a UID; a missing one is derived from its content.  vCard 2.1 becomes 3.0.
- * FAIL_REFUSED: it has neither a VCALENDAR nor a VCARD, or is in the format vCalendar 1.0. */
+/* Returns the address of the person whose calendar a decoded file is, if Google or Outlook has named it; else empty. */
+struct view ical_file_owner(struct view text, struct arena *arena);
+/* Reads a decoded file.  Each resource has a UID; a missing one is derived from its content.  vCard 2.1 and tables of
+ * contacts become vCard 3.0.  FAIL_REFUSED: it is none of these, or is in the format vCalendar 1.0. */
 enum fail ical_file_read(struct view text, const struct ical_file_reader *reader, struct failure *why);
+/* True if a UID has the form of a derived one. */
+bool ical_uid_is_derived(struct view uid);
 
 #endif

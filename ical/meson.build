@@ -1,10 +1,13 @@
 uses = ['lib/base', 'objstore/oid.h', 'mime/encode.h', 'mime/isolation.h', 'mime/mime.h',
   'mime/param.h', 'mime/parse_task.h', 'mime/scan.h', 'mime/text.h',
   'mime/transfer.h', 'mime/base64.h']
-public = ['fields.h', 'files.h', 'itip.h', 'join.h', 'lines.h', 'merge.h', 'occurrences.h', 'resource.h', 'times.h',
+public = ['archive.h',
+  'fields.h', 'files.h', 'itip.h', 'join.h', 'lines.h', 'merge.h', 'occurrences.h', 'resource.h', 'times.h',
   'vcard.h', 'version.h', 'zones.h']
 
 ical = static_library('calendar_data',
+  'archive.c',
+  'contact_table.c',
   'fields.c',
   'files.c',
   'itip_apply.c',
@@ -16,6 +19,7 @@ ical = static_library('calendar_data',
   'merge.c',
   'occurrences.c',
   'recurrence.c',
+  'repair.c',
   'resource.c',
   'times.c',
   'vcard.c',
@@ -23,4 +27,4 @@ ical = static_library('calendar_data',
   'version.c',
   'zone_trim.c',
   'zones.c',
-  kwargs: module, dependencies: [threads, glib, libical, icu, xxhash])
+  kwargs: module, dependencies: [threads, glib, libarchive, libical, icu, xxhash])

@@ -7,11 +7,10 @@
 
 #include "lib/base/banned.h"
 
-#define ONLY_IN_4         "KIND GENDER LANG RELATED XML CLIENTPIDMAP"
-#define PARAMS_ONLY_IN_4  "PREF ALTID PID MEDIATYPE CALSCALE SORT-AS GEO TZ LABEL"
-#define BINARY_NAMES      "PHOTO LOGO SOUND KEY"
-#define ANNIVERSARY_LABEL "_$!<Anniversary>!$_"
-#define OMITTED_YEAR      1604u /* Apple's; a leap year */
+#define ONLY_IN_4        "KIND GENDER LANG RELATED XML CLIENTPIDMAP"
+#define PARAMS_ONLY_IN_4 "PREF ALTID PID MEDIATYPE CALSCALE SORT-AS GEO TZ LABEL"
+#define BINARY_NAMES     "PHOTO LOGO SOUND KEY"
+#define OMITTED_YEAR     1604u /* Apple's; a leap year */
 
 /* Names that differ, by version.  If a row has values, it applies only to them. */
 static const struct {
@@ -288,7 +287,7 @@ static struct ical_component *to_version_3(const struct ical_component *card, st
 		}
 		(void)ical_add_line(out, &line, arena);
 		if (l == anniversary)
-			ical_add(out, "X-ABLabel", VIEW(ANNIVERSARY_LABEL), arena)->group = line.group;
+			ical_add(out, "X-ABLabel", VIEW(VCARD_ANNIVERSARY_LABEL), arena)->group = line.group;
 	}
 	if (!ical_find(out, "N"))
 		(void)ical_add(out, "N", name_in_parts(card, arena), arena);
@@ -301,7 +300,7 @@ static struct ical_component *to_version_4(const struct ical_component *card, st
 	const struct ical_line *label = NULL, *anniversary = NULL;
 
 	ICAL_EACH_NAMED(l, card, "X-ABLabel")
-		if (!label && l->group.len > 0 && ical_is(l->value, ANNIVERSARY_LABEL))
+		if (!label && l->group.len > 0 && ical_is(l->value, VCARD_ANNIVERSARY_LABEL))
 			label = l;
 	ICAL_EACH_NAMED(l, card, "X-ABDATE")
 		if (label && view_equal_nocase(l->group, label->group))

@@ -7,6 +7,8 @@
 
 #include "ical/lines.h"
 
+#define VCARD_ANNIVERSARY_LABEL "_$!<Anniversary>!$_" /* the X-ABLabel of an X-ABDATE */
+
 enum vcard_version { VCARD_3, VCARD_4 };
 
 enum vcard_version vcard_version_of(const struct ical_component *card);

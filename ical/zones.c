@@ -92,10 +92,73 @@ static struct ical_component *read_zone_or_successor(struct view name, struct ar
 	return zone;
 }
 
+/* Reads the "(UTC+01:00)", "(GMT-05.00)" or "(UTC)" that a label begins with, and leaves the rest. */
+static bool cut_label_offset(struct view *label, int32_t *offset_ms)
+{
+	const struct view head = view_cut(label, ')'), offset = view_from(head, strlen("(UTC"));
+	uint64_t hours = 0, minutes = 0;
+
+	if (!view_starts(head, VIEW("(UTC")) && !view_starts(head, VIEW("(GMT")))
+		return false;
+	if (offset.len > 0 &&
+	    (!view_decimal(view_sub(offset, 1, 2), 14, &hours) || !view_decimal(view_from(offset, 4), 59, &minutes)))
+		return false;
+	*offset_ms = (int32_t)(hours * 60 + minutes) * (view_starts(offset, VIEW("-")) ? -60000 : 60000);
+	return true;
+}
+
+/* True if a label has the last part of a zone's name as words of their own. */
+static bool names_place(struct view label, struct view zone)
+{
+	while (view_find(zone, 0, '/') < zone.len)
+		(void)view_cut(&zone, '/');
+	for (size_t at = 0; at + zone.len <= label.len; at++) {
+		const size_t end = at + zone.len;
+		size_t i = 0;
+
+		while (i < zone.len && label.at[at + i] == (zone.at[i] == '_' ? ' ' : zone.at[i]))
+			i++;
+		if (i == zone.len && (at == 0 || strchr(" /", label.at[at - 1])) &&
+		    (end == label.len || strchr(" ,/", label.at[end])))
+			return true;
+	}
+	return false;
+}
+
+/* Finds a zone for "(UTC+01:00) Amsterdam, Berlin, …" or "(GMT-05:00) Eastern Time (US & Canada)": the last one with
+ * that standard offset whose place the label names, here Europe/Berlin and US/Eastern.  That works in most languages.
+ * The offset alone would not tell about summer time.  Empty: there is none. */
+static struct view find_by_label(struct view label, struct arena *arena)
+{
+	static const char *const others[][2] = { { "Brasilia", "America/Sao_Paulo" },
+						 { "Central America", "America/Guatemala" },
+						 { "Coordinated Universal Time", "UTC" },
+						 { "West Central Africa", "Africa/Lagos" } };
+	UErrorCode status = U_ZERO_ERROR;
+	struct view found = VIEW("");
+	UEnumeration *zones;
+	int32_t offset_ms;
+
+	if (!cut_label_offset(&label, &offset_ms))
+		return found;
+	label = view_trim(view_sub(label, 0, 4 * NAME_MAX_LEN));
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		if (ical_is(label, others[i][0]))
+			return view_str(others[i][1]);
+	zones = ucal_openTimeZoneIDEnumeration(UCAL_ZONE_TYPE_ANY, NULL, &offset_ms, &status);
+	for (const char *name; (name = uenum_next(zones, NULL, &status));)
+		if (strchr(name, '/') && names_place(label, view_str(name)))
+			found = arena_copy(arena, view_str(name));
+	uenum_close(zones);
+	return found;
+}
+
 static struct ical_component *find_system_zone(struct view id, struct arena *arena)
 {
 	struct ical_component *zone = read_zone_or_successor(translate_name(id, look_up_windows_name, arena), arena);
 
+	if (!zone)
+		zone = read_zone_or_successor(find_by_label(id, arena), arena);
 	/* "/mozilla.org/20050126_1/Europe/Berlin" */
 	for (struct view rest = view_sub(id, 0, 4 * NAME_MAX_LEN); !zone && rest.len > 0; (void)view_cut(&rest, '/'))
 		zone = read_zone_or_successor(rest, arena);

@@ -14,7 +14,8 @@ struct ical_component *ical_find_zone(const struct ical_component *calendar, str
 bool ical_zone_is_known(struct view id, struct arena *arena);
 
 /* Adds to `calendar` the definition of each zone that its instances name: that of `from`, which may be NULL, or else
- * the system's.  The names may be those of the IANA database, also behind a vendor's prefix, or those of Windows. */
+ * the system's.  The names may be those of the IANA database, also behind a vendor's prefix, or Windows' names and
+ * labels. */
 void ical_add_zones(struct ical_component *calendar, const struct ical_component *from, struct arena *arena);
 
 /* Returns the definition of this process's zone: that of TZ, or else the system's.  NULL: it is UTC. */

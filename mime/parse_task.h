@@ -20,6 +20,7 @@
 	X(PARSE_PATTERN, pattern)                                                                                      \
 	X(PARSE_SIEVE_BODY, sieve_body)                                                                                \
 	X(PARSE_OCCURRENCES, occurrences)                                                                              \
+	X(PARSE_ARCHIVE, archive)                                                                                      \
 	X(PARSE_INVITATION, invitation)
 
 enum parse_task {

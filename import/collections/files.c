@@ -114,6 +114,7 @@ static void describe_calendar(struct view text, struct arena *arena, struct sour
 	c->title = ical_file_property(text, "X-WR-CALNAME", arena);
 	if (c->title.len == 0)
 		c->title = ical_file_property(text, "NAME", arena);
+	c->owner = ical_file_owner(text, arena);
 	if ((view_find(c->title, 0, '@') < c->title.len && view_find(c->title, 0, ' ') == c->title.len) ||
 	    ical_is(ical_file_property(text, "X-PRIMARY-CALENDAR", arena), "TRUE"))
 		c->title = VIEW_NONE;

@@ -49,12 +49,20 @@ static bool take_resource(void *passing, const struct ical_resource *r)
 	return p->result == FAIL_NONE;
 }
 
+static void name_entry(const struct file_passing *p, bool is_missing, struct view title, const char *why)
+{
+	collection_sink_omit(p->sink, is_missing, "%s: %.*s%s%s", p->origin, VIEW_FMT(view_head(title, TITLE_MAX)),
+			     title.len > 0 ? ": " : "", why);
+}
+
 static void name_skipped(void *passing, struct view title, const char *why)
 {
-	struct file_passing *p = passing;
+	name_entry(passing, true, title, why);
+}
 
-	collection_sink_omit(p->sink, true, "%s: %.*s%s%s", p->origin, VIEW_FMT(view_head(title, TITLE_MAX)),
-			     title.len > 0 ? ": " : "", why);
+static void name_doubtful(void *passing, struct view title, const char *why)
+{
+	name_entry(passing, false, title, why);
 }
 
 enum fail collection_sink_put_file(struct collection_sink *s, const struct source_collection *c, const char *origin,
@@ -63,7 +71,8 @@ enum fail collection_sink_put_file(struct collection_sink *s, const struct sourc
 	struct file_passing p = { s, c, origin, .why = why };
 	struct failure unread;
 
-	if (ical_file_read(text, &(struct ical_file_reader){ take_resource, name_skipped, &p }, &unread) != FAIL_NONE)
+	if (ical_file_read(text, &(struct ical_file_reader){ take_resource, name_skipped, name_doubtful, &p },
+			   &unread) != FAIL_NONE)
 		name_skipped(&p, VIEW(""), unread.text);
 	return p.result;
 }

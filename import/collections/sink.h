@@ -17,6 +17,7 @@ struct source_collection {
 	struct view title, color;
 	struct view zone;  /* a VCALENDAR with a VTIMEZONE */
 	struct view kinds; /* that it takes: "VEVENT VTODO" */
+	struct view owner; /* the user's address there */
 };
 
 struct collection_sink {

@@ -24,9 +24,11 @@ static json_t *describe(const struct collections_sender *s, struct source_collec
 		c.name = VIEW_NONE;
 		c.title = view_str(s->into);
 	}
-	return json_pack("{s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "is_calendar", (int)c.is_calendar, "is_chosen",
-			 (int)(s->into != NULL), "name", label_json(c.name), "title", label_json(c.title), "color",
-			 label_json(c.color), "kinds", label_json(c.kinds), "zone",
+	if (s->former_address)
+		c.owner = view_str(s->former_address);
+	return json_pack("{s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "owner", label_json(c.owner), "is_calendar",
+			 (int)c.is_calendar, "is_chosen", (int)(s->into != NULL), "name", label_json(c.name), "title",
+			 label_json(c.title), "color", label_json(c.color), "kinds", label_json(c.kinds), "zone",
 			 json_make_text(c.zone.len <= ZONE_MAX ? c.zone : VIEW("")));
 }
 

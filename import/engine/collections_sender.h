@@ -15,7 +15,8 @@ struct collections_sender {
 	struct collection_sink sink; /* first: it is cast back.  The caller sets `omit` */
 	struct control_talk *talk;
 	const char *user;
-	const char *into; /* --collection, or NULL */
+	const char *into;           /* --collection, or NULL */
+	const char *former_address; /* of the user, at the source; NULL: the one that a file names */
 	/* Reads the password or recovery key of a sealed user.  NULL: there is none. */
 	enum fail (*get_secret)(struct collections_sender *s, struct buf *out, struct failure *why);
 	/* Reads the source into the sink. */

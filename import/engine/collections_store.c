@@ -124,6 +124,8 @@ enum fail collections_store_begin(struct collections_store *s, const struct sour
 	if (f == FAIL_NONE)
 		f = collection_read_properties(c, &properties, why);
 	if (f == FAIL_NONE) {
+		if (s->current != target_of(s, c->name))
+			import_traits_finish(&s->importer.traits);
 		s->current = target_of(s, c->name);
 		s->current->title = arena_copy(&s->arena, collection_property(properties, PROPERTY_TITLE));
 		s->current->wants_copies |= is_new || is_chosen;
@@ -134,7 +136,8 @@ enum fail collections_store_begin(struct collections_store *s, const struct sour
 						     s->current->wants_copies ? IMPORT_WITH_COPIES : IMPORT_MISSING,
 						     &s->current->tally,
 						     send_refusal,
-						     s };
+						     s,
+						     arena_copy(&s->arena, from->owner) };
 	}
 	groupware_close(&a);
 	return f;

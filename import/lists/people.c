@@ -76,7 +76,7 @@ static bool has_address_cell(const struct csv_row *row)
 
 /* Returns the line of the heading, or 0.  A title, or PowerShell's #TYPE line, may precede it.  A title such as "User
  * list" looks like a heading too, so the best row above the first person counts, and the last of equals. */
-static unsigned find_heading(struct import_user_list list, struct csv_row *row)
+static unsigned find_heading(struct csv_reader list, struct csv_row *row)
 {
 	size_t least = 1;
 	unsigned line = 0;
@@ -230,7 +230,7 @@ static bool may_be_name_part(struct view cell)
 /* True for "Lovelace, Ada, ADDRESS", but not for "Ada Lovelace, Sales, ADDRESS" or "ada, secret, ADDRESS". */
 static bool has_comma_in_name(const struct people_reader *r, const struct csv_row *row)
 {
-	return r->list.separator == ',' && row->n == 3 && may_be_name_part(row->cells[0]) &&
+	return r->list.csv.separator == ',' && row->n == 3 && may_be_name_part(row->cells[0]) &&
 	       may_be_name_part(row->cells[1]) && view_find(row->cells[0], 0, ' ') == row->cells[0].len;
 }
 
@@ -296,7 +296,7 @@ static bool take_recipient(struct arena *arena, struct view *rest, struct person
 /* Reads a text that is one line such as "Ada <ada@example.org>; Roe, Ben <ben@example.org>".  False: it is not. */
 static bool read_recipients(struct people_reader *r)
 {
-	struct view after = buf_view(&r->list.text);
+	struct view after = buf_view(&r->list.csv.text);
 	struct view rest = typed_trim(view_cut(&after, '\n'));
 	unsigned n = 0;
 
@@ -349,18 +349,18 @@ static enum fail read_rows(struct people_reader *r, struct failure *why)
 	unsigned heading_line;
 	bool has_row;
 
-	csv_begin(&r->list);
-	heading_line = find_heading(r->list, row);
+	csv_begin(&r->list.csv);
+	heading_line = find_heading(r->list.csv, row);
 	do
-		has_row = csv_next_row(&r->list, row);
+		has_row = csv_next_row(&r->list.csv, row);
 	while (has_row && row->line < heading_line);
 	if (has_row && find_address(row) == row->n) {
 		*heading = *row;
 		r->width = heading->n;
-		has_row = csv_next_row(&r->list, row);
+		has_row = csv_next_row(&r->list.csv, row);
 		f = read_heading(r, heading, row, why);
 	}
-	for (; has_row && f == FAIL_NONE; has_row = csv_next_row(&r->list, row))
+	for (; has_row && f == FAIL_NONE; has_row = csv_next_row(&r->list.csv, row))
 		f = read_row(r, row, why);
 	return f == FAIL_NONE && r->out->n == 0 ? fail_with(why, FAIL_REFUSED, "the list names nobody") : f;
 }
@@ -371,9 +371,9 @@ enum fail people_read(struct view text, struct arena *arena, struct people *out,
 	enum fail f;
 
 	*out = (struct people){ arena_alloc(arena, PEOPLE_MAX * sizeof(out->at[0])) };
-	buf_init(&r.list.text, SIZE_MAX);
-	buf_put(&r.list.text, text);
-	f = text_decode(&r.list.text, TEXT_KEEP_BYTES, why);
+	buf_init(&r.list.csv.text, SIZE_MAX);
+	buf_put(&r.list.csv.text, text);
+	f = text_decode(&r.list.csv.text, TEXT_KEEP_BYTES, why);
 	if (f == FAIL_NONE && !read_recipients(&r))
 		f = read_rows(&r, why);
 	import_user_list_finish(&r.list);

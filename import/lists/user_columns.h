@@ -2,17 +2,10 @@
 #ifndef IMPORT_LISTS_USER_COLUMNS_H
 #define IMPORT_LISTS_USER_COLUMNS_H
 
+#include "lib/base/csv.h"
 #include "lib/base/fail.h"
-#include "lib/base/view.h"
 
-#define CSV_COLUMNS_MAX 512u /* columns that are examined; ours: Exchange exports about 300 */
-#define COLUMN_NONE     SIZE_MAX
-
-struct csv_row {
-	unsigned line; /* counted from 1 */
-	struct view cells[CSV_COLUMNS_MAX];
-	size_t n;
-};
+#define COLUMN_NONE SIZE_MAX
 
 /* Indexes of cells.  Only `password` may be COLUMN_NONE. */
 struct import_columns {

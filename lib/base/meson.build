@@ -1,7 +1,8 @@
 uses = []
 public = ['array.h', 'backoff.h', 'banned.h', 'base64url.h', 'buf.h', 'calendar.h', 'cancel.h', 'clock.h', 'clock_steady.h',
-  'clock_trust.h', 'domain.h', 'fail.h', 'fiber.h', 'file.h', 'jobs.h', 'json_get.h', 'json_make.h', 'limiter.h', 'limits.h',
-  'log.h', 'machine_memory.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h', 'periodic.h', 'printable.h',
+  'clock_trust.h', 'csv.h', 'domain.h', 'fail.h', 'fiber.h', 'file.h', 'jobs.h', 'json_get.h', 'json_make.h', 'limiter.h',
+  'limits.h', 'log.h', 'machine_memory.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h',
+  'periodic.h', 'printable.h',
   'privilege.h', 'progname.h', 'resumable.h', 'rfc3339.h', 'rng.h', 'session.h', 'stack_local.h', 'suggest.h', 'tags.h',
   'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
 
@@ -13,6 +14,7 @@ base = static_library('base',
   'calendar.c',
   'clock.c',
   'clock_trust.c',
+  'csv.c',
   'domain.c',
   'fail.c',
   'fiber.c',

@@ -118,6 +118,8 @@ int import_collections_run(const struct import_call *call, const struct conf *co
 	const enum command_format format = call->command->format;
 	struct collections_import i = { .sender = { .user = args->words[0],
 						    .into = args->folder,
+						    .former_address =
+							    args->as && strchr(args->as, '@') ? args->as : NULL,
 						    .get_secret = get_secret,
 						    .read = read_files,
 						    .results = json_array() },

@@ -91,9 +91,10 @@ static void read_as_file(struct view bytes, struct arena *arena)
 	buf_init(&text, SIZE_MAX);
 	buf_put(&text, bytes);
 	ical_file_decode(&text);
-	(void)ical_file_property(buf_view(&text), "X-WR-CALNAME", arena);
-	if (ical_file_read(buf_view(&text), &(struct ical_file_reader){ take_resource, take_skipped, arena }, &why) !=
-	    FAIL_NONE)
+	(void)ical_file_owner(buf_view(&text), arena);
+	if (ical_file_read(buf_view(&text),
+			   &(struct ical_file_reader){ take_resource, take_skipped, take_skipped, arena },
+			   &why) != FAIL_NONE)
 		assert(why.class == FAIL_REFUSED);
 	buf_finish(&text);
 }

@@ -6,6 +6,7 @@
 #include "filter/sieve/sieve.h"
 #include "helper/parsing.h"
 #include "helper/process.h"
+#include "ical/archive.h"
 #include "ical/itip.h"
 #include "ical/occurrences.h"
 #include "jmapd/body.h"
@@ -152,6 +153,8 @@ static struct view read_all(struct view message, struct arena *arena)
 	read_as_jmap(message, &out);
 	read_in_transit(message, arena, &out);
 	read_as_invitation(message, arena, &out);
+	if (ical_is_archive(message))
+		buf_putc(&out, (uint8_t)ical_unpack(message, true, &out, NULL));
 	results = arena_copy(arena, buf_view(&out));
 	buf_finish(&out);
 	return results;

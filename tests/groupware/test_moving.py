@@ -134,6 +134,59 @@ class Files(MovingCase):
                          {"edited": "mine", "undated": "mine", "later": "theirs", "resequenced": "theirs"})
         self.assertIn("theirs", self.exported("ics", "other"))
 
+    def test_a_later_dtstamp_brings_news_but_undoes_no_edit(self):
+        def bring(day, **changes):
+            given = "".join(event(uid, dtstamp=f"209901{day}T000000Z", **changes) for uid in ("plain", "edited"))
+            return tally(self.bring("ics", "-", given=given), "updated")["/calendars/default"][0]
+
+        bring(10)
+        path, = (self.dav.calendar + name for name, text in self.texts(self.dav.calendar).items() if b"UID:edited" in text)
+        self.dav.put(path, event("edited", summary="mine"))
+        self.assertEqual(bring(11), 0)
+        self.assertIn(b"SUMMARY:mine", self.dav.get(path).body)
+        self.assertEqual([bring(12, dtend="20270104T110000Z"), bring(14, dtend="20270104T120000Z"), bring(13)], [2, 2, 0])
+
+    def test_a_changed_table_updates_its_contacts_and_keeps_namesakes_apart(self):
+        def bring(*rows):
+            given = "\n".join(("Name,E-mail Address,Mobile Phone", *rows))
+            return tally(self.bring("vcf", "-", given=given), "new", "updated", "kept")["/contacts/default"]
+
+        self.assertEqual(bring("Al Roe,al@example.com,1", "Al Roe,roe@example.net,2", "Bo,bo@example.com,3"), (3, 0, 0))
+        path, text = next((self.dav.contacts + name, text) for name, text in self.texts(self.dav.contacts).items()
+                          if b"FN:Bo" in text)
+        self.dav.put(path, text.replace(b"END:", b"NOTE:mine\r\nEND:"))
+        changed = "Al Roe,new@example.com,1", "Al Roe,roe@example.net,7", "Bo,bo@example.com,3", "Al Roe,third@example.com,9"
+        self.assertEqual([bring(*changed), bring(*changed)], [(1, 2, 1), (0, 0, 4)])
+        self.assertIn(b"NOTE:mine", self.dav.get(path).body)
+        self.assertEqual(bring("Al Roe,third@example.com,8", changed[3]), (1, 1, 0))
+        self.assertEqual({one.tel.value for one in vobject.readComponents(self.exported("vcf"))}, set("17389"))
+
+    def test_meetings_of_a_former_address_become_the_users_own(self):
+        def organizer(uid, address, *words, head=""):
+            text = event(uid, organizer=f"mailto:{address}", attendee=[f"mailto:{address}", "mailto:gil@example.com"])
+            self.bring("ics", "-", *words, given=text.replace("BEGIN:VEVENT", head + "BEGIN:VEVENT"))
+            found, = (one for one in vobject.readOne(self.exported("ics")).vevent_list if one.uid.value == uid)
+            self.assertEqual(found.attendee.value, found.organizer.value)
+            return found.organizer.value.removeprefix("mailto:")
+
+        self.assertEqual(organizer("google", "Me@example.net", head="X-WR-CALNAME:me@example.net\r\n"), self.user)
+        self.assertEqual(organizer("told", "me@example.net", "--as", "me@example.net"), self.user)
+        self.assertEqual(organizer("theirs", "gus@example.net", "--as", "me@example.net"), "gus@example.net")
+        self.assertEqual(organizer("colleague", BOB, head=f"X-WR-CALNAME:{BOB}\r\n"), BOB)
+
+    def test_webmail_imports_an_archive_and_a_table(self):
+        def post(path, body):
+            return self.dav.request("POST", path, body, query="import")
+
+        archive = zipped({"ada@example.net.ics": files.GOOGLE_CALENDAR, "sub/": "", "Büro_x.ics": event("office"), "a.txt": "x"})
+        self.assertIn(b'new="3"', post(self.dav.calendar, archive).expect(200).body)
+        self.assertIn(b'kept="3"', post(self.dav.calendar, archive).expect(200).body)
+        self.assertIn(b"no .vcf file", post(self.dav.contacts, archive).expect(403).body)
+        self.assertIn(b"damaged", post(self.dav.calendar, archive[:200]).expect(403).body)
+        self.assertIn(b"too much", post(self.dav.calendar, zipped({"a.ics": event("a") + " " * (20 << 20)})).expect(403).body)
+        answer = post(self.dav.contacts, "Name;Birthday\r\nJörg;3/4/1980\r\n".encode("utf-16")).expect(200).body
+        self.assertRegex(answer, rb'(?s)the day or with the month.*new="1".* missing="0"')
+
     def test_a_restored_copy_neither_keeps_an_entry_out_nor_is_replaced(self):
         for kind, make, path, default in (("ics", event, self.dav.mkcalendar("Restored today"), self.dav.calendar),
                                           ("vcf", card, self.dav.mkaddressbook("Restored today"), self.dav.contacts)):

@@ -59,7 +59,8 @@ static enum fail take_collection(struct collections_store *s, struct view text, 
 	json_t *json = json_loadb((const char *)text.at, text.len, 0, NULL);
 	const struct source_collection c = { json_get_bool(json, "is_calendar"), json_get_text(json, "name"),
 					     json_get_text(json, "title"),       json_get_text(json, "color"),
-					     json_get_text(json, "zone"),        json_get_text(json, "kinds") };
+					     json_get_text(json, "zone"),        json_get_text(json, "kinds"),
+					     json_get_text(json, "owner") };
 	const enum fail f =
 		json ? collections_store_begin(s, &c, json_get_bool(json, "is_chosen"), why) : refuse_frame(why);
 
@@ -141,20 +142,21 @@ static int run_import_collections(struct command_ctx *ctx, const struct command_
 COMMAND(import_ics, "import ics", HELP_IMPORT, HOLDER_OF_USER,
 	.run = run_import_collections, .words = "USER FILE…", .least = 2, .most = IMPORT_FILES_MAX,
 	.routing.needs_mail = true,
-	.options = TAKES(OPTION_INTO_COLLECTION, OPTION_PASSWORD_STDIN, OPTION_JSON),
+	.options = TAKES(OPTION_INTO_COLLECTION, OPTION_AS, OPTION_PASSWORD_STDIN, OPTION_JSON),
 	.cli = CLI_IMPORT, .format = COLLECTIONS_IN_ICS,
 	.summary = "import calendars from iCalendar files",
 	.details = "FILE can also be a directory, an archive, or - for standard input.  A file that\n"
 		   "names its calendar is imported into a calendar of that name.  An event that\n"
-		   "exists is replaced only by a newer copy.  No invitations are sent.  Exits with\n"
-		   "1 if anything was not imported.");
+		   "exists is replaced only by a newer copy.  No invitations are sent.  With --as\n"
+		   "and the user's former address, the user becomes the organizer of its meetings.\n"
+		   "Exits with 1 if anything was not imported.");
 
 COMMAND(import_vcf, "import vcf", HELP_IMPORT, HOLDER_OF_USER,
 	.run = run_import_collections, .words = "USER FILE…", .least = 2, .most = IMPORT_FILES_MAX,
 	.routing.needs_mail = true,
 	.options = TAKES(OPTION_INTO_COLLECTION, OPTION_PASSWORD_STDIN, OPTION_JSON),
 	.cli = CLI_IMPORT, .format = COLLECTIONS_IN_VCF,
-	.summary = "import contacts from vCard files",
+	.summary = "import contacts from vCard or CSV files",
 	.details = "FILE can also be a directory, an archive, or - for standard input.  A contact\n"
 		   "that exists is replaced only by a newer copy.  Exits with 1 if anything was not\n"
 		   "imported.");

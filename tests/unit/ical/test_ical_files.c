@@ -39,9 +39,9 @@ static struct found read_file(struct view bytes, size_t n, size_t n_skipped)
 	buf_init(&text, SIZE_MAX);
 	buf_put(&text, bytes);
 	ical_file_decode(&text);
-	assert_int_equal(
-		ical_file_read(buf_view(&text), &(struct ical_file_reader){ take, note_skipped, &found }, NULL),
-		FAIL_NONE);
+	assert_int_equal(ical_file_read(buf_view(&text),
+					&(struct ical_file_reader){ take, note_skipped, note_skipped, &found }, NULL),
+			 FAIL_NONE);
 	buf_finish(&text);
 	if (found.n != n || found.n_skipped != n_skipped)
 		fail_msg("%zu read, %zu skipped: %s", found.n, found.n_skipped, found.skipped.text);
@@ -141,11 +141,12 @@ static void other_encodings_become_utf8(void **state)
 static void other_files_are_refused(void **state)
 {
 	struct found found = { 0 };
-	const struct ical_file_reader reader = { take, note_skipped, &found };
+	const struct ical_file_reader reader = { take, note_skipped, note_skipped, &found };
 	struct failure why;
 
 	(void)state;
-	assert_int_equal(ical_file_read(VIEW("Name,Phone\nAda,1\n"), &reader, &why), FAIL_REFUSED);
+	assert_int_equal(ical_file_read(VIEW("Subject,Start Date,Private\nLunch,1/1/2027,False\n"), &reader, &why),
+			 FAIL_REFUSED);
 	assert_int_equal(
 		ical_file_read(VIEW("BEGIN:VCALENDAR\nVERSION:1.0\n" VEVENT("RRULE:W1 MO #0\n")), &reader, &why),
 		FAIL_REFUSED);
@@ -161,6 +162,112 @@ static void a_calendar_describes_itself(void **state)
 	(void)state;
 	assert_text(ical_file_property(text, "X-WR-CALNAME", &arena), "B\xc3\xbcro, 2");
 	assert_text(ical_file_property(text, "COLOR", &arena), "");
+}
+
+/* Repairs. --------------------------------------------------------------------------------------------------------- */
+
+static void raw_line_breaks_in_a_note_are_escaped(void **)
+{
+	assert_has(
+		read_one(EVENT("DESCRIPTION:Bring\ntea\n\nRoom: 4\nhttps://example.com/\n\nstatus:CONFIRMED\n")).text,
+		"DESCRIPTION:Bring\\ntea\\n\\nRoom: 4\\nhttps://example.com/\n\nstatus:CONFIRMED\n");
+	assert_has(read_one(CARD("FN:A\nNOTE:one\r\ntwo\r\n")).text, "NOTE:one\\ntwo\r\n");
+	(void)read_file(VIEW(EVENT("SUMMARY:a\nDTSTART 20270101\n")), 0, 1);
+}
+
+static void of_two_overrides_for_one_instant_the_newer_stays(void **)
+{
+	const struct view text =
+		read_one(
+			CALENDAR(
+				VEVENT("DTSTART:20270104T080000Z\nRRULE:FREQ=DAILY\n") VEVENT(
+					"RECURRENCE-ID:20270105T080000Z\nSEQUENCE:1\nSUMMARY:old\n")
+					VEVENT("RECURRENCE-ID;TZID=Europe/Berlin:20270105T090000\nSEQUENCE:2\nSUMMARY:new\n") VEVENT(
+						"RECURRENCE-ID:20270106T080000Z\nDTSTAMP:20270101T000000Z\nSUMMARY:old\n")
+						VEVENT("RECURRENCE-ID:20270106T080000Z\nDTSTAMP:20270102T000000Z\nSUMMARY:later\n")))
+			.text;
+
+	assert_lacks(text, "SUMMARY:old");
+	assert_has(text, "SUMMARY:new");
+	assert_has(text, "SUMMARY:later");
+}
+
+static void a_windows_label_gets_its_zone_and_an_unknown_one_is_named_once(void **)
+{
+	static const char *const labels[][2] = {
+		{ "(UTC+01:00) Amsterdam, Berlin, Bern, Rom, Stockholm, Wien", "TZNAME:CEST" },
+		{ "(GMT-05:00) Eastern Time (US & Canada)", "TZNAME:EDT" },
+		{ "(GMT+01.00) Sarajevo/Warsaw/Zagreb", "TZNAME:CEST" },
+		{ "(UTC) Dublin, Edinburgh, Lisbon, London", "TZNAME:BST" },
+		{ "(UTC+05:30) Chennai, Kolkata, Mumbai, New Delhi", "TZNAME:IST" },
+		{ "(UTC-06:00) Central America", "Guatemala" },
+	};
+	const struct found unknown = read_file(
+		VIEW(CALENDAR(VEVENT(
+			"SUMMARY:a\nDTSTART;TZID=\"(UTC+01:00) Atlantis\":20270701T100000\n") "BEGIN:VTODO\nUID:v\nDUE;TZID=\"(UTC+01:00) Atlantis\":20270701T100000\nEND:VTODO\n")),
+		2, 1);
+
+	for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++)
+		assert_has(read_one(repeated("BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:u\nDTSTART;TZID=\"", labels[i][0], 1,
+					     "\":20270701T100000\nEND:VEVENT\nEND:VCALENDAR\n"))
+				   .text,
+			   labels[i][1]);
+	assert_has(view_str(unknown.skipped.text), "a: the time zone \"(UTC+01:00) Atlantis\" is unknown");
+}
+
+/* Tables. ---------------------------------------------------------------------------------------------------------- */
+
+static void googles_table_has_labels_and_several_values_in_a_cell(void **)
+{
+	const struct view text =
+		read_one(
+			"First Name,Last Name,Organization Name,Birthday,Labels,Phone 1 - Label,Phone 1 - Value,E-mail 1 - Label,"
+			"E-mail 1 - Value,Address 1 - Label,Address 1 - Formatted,Address 1 - Street,Address 1 - City,"
+			"Relation 1 - Label,Relation 1 - Value\n"
+			"Ida,Lund,\"Lund, Inc.\",--02-29,Club ::: * myContacts,Boat,+1 555,* Work,a@example.com ::: b@example.com,"
+			"Home,\"1 Elm\nAmes\",1 Elm,Ames,Spouse,Jo\n")
+			.text;
+
+	assert_has(
+		text,
+		"BDAY;X-APPLE-OMIT-YEAR=1604:1604-02-29\r\nCATEGORIES:Club\r\nitem1.TEL:+1 555\r\nitem1.X-ABLabel:Boat\r\n"
+		"EMAIL;TYPE=WORK:a@example.com\r\nEMAIL;TYPE=WORK:b@example.com\r\nN:Lund;Ida;;;\r\nORG:Lund\\, Inc.\r\n"
+		"ADR;TYPE=HOME:;;1 Elm;Ames;;;\r\nNOTE:Spouse: Jo\r\nFN:Ida Lund\r\n");
+}
+
+static void outlooks_table_may_be_translated_and_saved_by_a_spreadsheet(void **)
+{
+	const struct view text =
+		read_one(
+			"Kontakte, Stand 2027\r\n;;\r\nVorname;Nachname;Stra\xdf"
+			"e privat;Stra\xdf"
+			"e privat 2;Geburtstag;Jahrestag;"
+			"E-Mail-Adresse;E-Mail: Angezeigter Name;Priorit\xe4t;Notizen\r\n\r\n"
+			"J\xf6rg;Roth;Weg 1;Hof;3.4.1980;0.0.00;/o=Ex;J (j@example.com);Normal;\"a \"\"b\"\"\r\nc\"\r\n")
+			.text;
+
+	assert_has(
+		text,
+		"BDAY:1980-04-03\r\nEMAIL:j@example.com\r\nN:Roth;J\xc3\xb6rg;;;\r\nADR;TYPE=HOME:;;Weg 1\\nHof;;;;\r\n"
+		"NOTE:a \"b\"\\nc\\nE-Mail-Adresse: /o=Ex\r\n");
+}
+
+static void the_order_of_day_and_month_is_never_guessed(void **)
+{
+	const struct found unclear = read_file(VIEW("Name,Birthday\nA,3/4/1980\n"), 1, 1);
+
+	assert_has(read_file(VIEW("Name,Birthday\nA,3/4/1980\nB,5/23/80\n"), 2, 0).at[0].text, "BDAY:1980-03-04");
+	assert_has(read_file(VIEW("Name,Birthday\nA,3/4/1980\nB,23/5/80\n"), 2, 0).at[0].text, "BDAY:1980-04-03");
+	assert_has(unclear.at[0].text, "NOTE:Birthday: 3/4/1980");
+	assert_has(view_str(unclear.skipped.text), "line 2: 3/4/1980 may begin with the day or with the month");
+}
+
+static void a_row_that_is_no_contact_is_named(void **)
+{
+	assert_has(view_str(read_file(VIEW("Name,Notes\nA,b\nName,Notes\n,c\n"), 1, 1).skipped.text),
+		   "line 4 has no name");
+	assert_has(view_str(read_file(VIEW("Name,Phone\nRoe, Ada,1\n"), 0, 1).skipped.text), "line 2 has more cells");
+	assert_has(view_str(read_file(VIEW("Name,Phone\n"), 0, 1).skipped.text), "only its heading");
 }
 
 /* vCard 2.1. ------------------------------------------------------------------------------------------------------- */
@@ -219,6 +326,13 @@ int main(void)
 		cmocka_unit_test(doubled_carriage_returns_are_removed),
 		cmocka_unit_test(other_files_are_refused),
 		cmocka_unit_test(a_calendar_describes_itself),
+		cmocka_unit_test(raw_line_breaks_in_a_note_are_escaped),
+		cmocka_unit_test(of_two_overrides_for_one_instant_the_newer_stays),
+		cmocka_unit_test(a_windows_label_gets_its_zone_and_an_unknown_one_is_named_once),
+		cmocka_unit_test(googles_table_has_labels_and_several_values_in_a_cell),
+		cmocka_unit_test(outlooks_table_may_be_translated_and_saved_by_a_spreadsheet),
+		cmocka_unit_test(the_order_of_day_and_month_is_never_guessed),
+		cmocka_unit_test(a_row_that_is_no_contact_is_named),
 		cmocka_unit_test(quoted_printable_and_charsets_are_decoded),
 		cmocka_unit_test(bare_parameters_become_types_and_photos_keep_their_data),
 		cmocka_unit_test(a_card_without_a_name_gets_one),
