@@ -77,7 +77,5 @@ enum fail dav_run_post(struct dav_call *call, struct dav_target *t);
 enum fail dav_run_outbox(struct dav_call *call);
 enum fail dav_run_export(struct dav_call *call, struct dav_target *t);
 enum fail dav_run_published(struct dav_call *call);
-/* Parses the body as one event or contact. */
-enum fail dav_parse_resource(struct dav_call *call, const struct dav_target *t, struct ical_resource *out);
 
 #endif

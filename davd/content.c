@@ -28,12 +28,18 @@ static bool has_tag(struct view list, const char *etag)
 	return false;
 }
 
-static enum fail check_conditions(struct dav_call *call, const char *etag)
+/* `resource`: NULL if nothing is there.  An unchanged ETag implies an unchanged Schedule-Tag. */
+static enum fail check_conditions(struct dav_call *call, const struct resource *resource)
 {
 	const struct davd_request *r = call->request;
+	const char *etag = resource ? resource->etag : NULL;
+	char schedule_tag[ETAG_LEN + 1] = "";
 
+	if (resource)
+		resource_schedule_tag(resource, schedule_tag);
 	if ((r->if_match.at && !has_tag(r->if_match, etag)) ||
-	    (r->if_schedule_tag_match.at && !has_tag(r->if_schedule_tag_match, etag)))
+	    (r->if_schedule_tag_match.at && !has_tag(r->if_schedule_tag_match, etag) &&
+	     !has_tag(r->if_schedule_tag_match, resource ? schedule_tag : NULL)))
 		return dav_refuse(call, 412, NULL, "the resource has %s meanwhile", etag ? "changed" : "been deleted");
 	if (r->method != HTTP_GET && has_tag(r->if_none_match, etag))
 		return dav_refuse(call, 412, NULL, "the resource exists already");
@@ -42,12 +48,21 @@ static enum fail check_conditions(struct dav_call *call, const char *etag)
 
 /* GET. ------------------------------------------------------------------------------------------------------------- */
 
-static void set_tags(struct davd_response *out, const struct dav_target *t, const char *etag, bool has_etag)
+/* `etag` may be NULL. */
+static void set_tags(struct davd_response *out, const struct dav_target *t, const char *etag, const char *schedule_tag)
 {
-	if (has_etag)
+	if (etag)
 		(void)snprintf(out->etag, sizeof(out->etag), "\"%s\"", etag);
 	if (t->is_calendar)
-		(void)snprintf(out->schedule_tag, sizeof(out->schedule_tag), "\"%s\"", etag);
+		(void)snprintf(out->schedule_tag, sizeof(out->schedule_tag), "\"%s\"", schedule_tag);
+}
+
+static void set_tags_of(struct davd_response *out, const struct dav_target *t, const struct resource *r)
+{
+	char schedule_tag[ETAG_LEN + 1];
+
+	resource_schedule_tag(r, schedule_tag);
+	set_tags(out, t, r->etag, schedule_tag);
 }
 
 static enum fail put_content(struct dav_call *call, const struct dav_target *t, const struct resource *r)
@@ -60,7 +75,7 @@ static enum fail put_content(struct dav_call *call, const struct dav_target *t, 
 	if (f != FAIL_NONE)
 		return f;
 	call->response->type = t->is_calendar ? TYPE_CALENDAR : TYPE_VCARD;
-	set_tags(call->response, t, r->etag, true);
+	set_tags_of(call->response, t, r);
 	buf_put(call->out, text);
 	return dav_check_memory(call);
 }
@@ -82,13 +97,13 @@ enum fail dav_run_get(struct dav_call *call, struct dav_target *t)
 	if (f == FAIL_NONE)
 		f = dav_members_find(call, t, t->member, &r);
 	if (f == FAIL_NONE)
-		f = check_conditions(call, r.etag);
+		f = check_conditions(call, &r);
 	if (f != FAIL_NONE)
 		return f;
 	if (!has_tag(call->request->if_none_match, r.etag))
 		return put_content(call, t, &r);
 	call->response->status = 304;
-	set_tags(call->response, t, r.etag, true);
+	set_tags_of(call->response, t, &r);
 	return FAIL_NONE;
 }
 
@@ -112,7 +127,9 @@ static enum fail begin_edit(struct dav_call *call, const struct dav_target *t, s
 
 	*e = (struct resource_edit){ .name = t->member,
 				     .before = f == FAIL_NONE ? before : NULL,
-				     .is_silent = is_silent(call) };
+				     .is_silent = is_silent(call),
+				     .is_stale =
+					     call->request->if_schedule_tag_match.at && !call->request->if_match.at };
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
@@ -144,7 +161,7 @@ static enum fail end_edit(struct dav_call *call, const struct dav_target *t, con
 	return f;
 }
 
-enum fail dav_parse_resource(struct dav_call *call, const struct dav_target *t, struct ical_resource *out)
+static enum fail parse_resource(struct dav_call *call, const struct dav_target *t, struct ical_resource *out)
 {
 	const struct view body = call->request->body;
 
@@ -190,7 +207,7 @@ enum fail dav_run_put(struct dav_call *call, struct dav_target *t)
 
 	if (t->member.len == 0)
 		return dav_refuse_method(call, t);
-	f = t->kind & DAV_STORED ? dav_parse_resource(call, t, &after) : refuse_generated(call);
+	f = t->kind & DAV_STORED ? parse_resource(call, t, &after) : refuse_generated(call);
 	if (f == FAIL_NONE)
 		f = dav_target_open(call, t, true);
 	if (f == FAIL_NOTFOUND) /* RFC 4918 9.7.1 */
@@ -198,7 +215,7 @@ enum fail dav_run_put(struct dav_call *call, struct dav_target *t)
 	if (f == FAIL_NONE)
 		f = begin_edit(call, t, &before, &e);
 	if (f == FAIL_NONE)
-		f = check_conditions(call, e.before ? before.etag : NULL);
+		f = check_conditions(call, e.before);
 	if (f == FAIL_NONE && dav_has_query(call, "add-zones"))
 		f = add_zones(call, &after);
 	if (f == FAIL_NONE)
@@ -209,7 +226,7 @@ enum fail dav_run_put(struct dav_call *call, struct dav_target *t)
 	f = end_edit(call, t, &e, edit_resource(t->collection, &e, &call->why));
 	if (f != FAIL_NONE)
 		return f;
-	set_tags(call->response, t, e.etag, !e.is_altered && !is_converted); /* RFC 4791 5.3.4 */
+	set_tags(call->response, t, e.is_altered || is_converted ? NULL : e.etag, e.schedule_tag); /* RFC 4791 5.3.4 */
 	if (dav_prefers(call, "return=representation"))
 		put_representation(call, t);
 	return FAIL_NONE;
@@ -224,7 +241,7 @@ static enum fail delete_member(struct dav_call *call, struct dav_target *t)
 	if (f == FAIL_NONE && !e.before)
 		return FAIL_NOTFOUND;
 	if (f == FAIL_NONE)
-		f = check_conditions(call, before.etag);
+		f = check_conditions(call, &before);
 	if (f != FAIL_NONE)
 		return f;
 	return t->collection ? edit_resource(t->collection, &e, &call->why) : refuse_generated(call);
@@ -232,7 +249,7 @@ static enum fail delete_member(struct dav_call *call, struct dav_target *t)
 
 static enum fail delete_collection(struct dav_call *call, struct dav_target *t)
 {
-	const enum fail f = t->collection ? check_conditions(call, "") : refuse_generated(call);
+	const enum fail f = t->collection ? check_conditions(call, &(struct resource){ 0 }) : refuse_generated(call);
 
 	return f == FAIL_NONE ? edit_delete_collection(t->collection, is_silent(call), &call->why) : f;
 }
@@ -287,7 +304,7 @@ enum fail dav_run_move(struct dav_call *call, struct dav_target *t)
 	if (f == FAIL_NONE)
 		f = dav_members_find(call, t, t->member, &moved);
 	if (f == FAIL_NONE)
-		f = check_conditions(call, moved.etag);
+		f = check_conditions(call, &moved);
 	if (f == FAIL_NONE)
 		f = open_destination(call, t, &to);
 	if (f == FAIL_NONE)

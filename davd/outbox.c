@@ -47,7 +47,8 @@ static enum fail put_answer(struct dav_call *call, const struct ical_component *
 			    const struct ical_line *attendee, struct ical_span range)
 {
 	const struct davd_host *h = call->host;
-	const struct free_busy_question q = { h->user, address_of(attendee->value), range };
+	const struct free_busy_question q = { h->user, address_of(attendee->value), range,
+					      view_trim(ical_value(question, "X-CALENDARSERVER-MASK-UID")) };
 	struct busy_periods busy;
 	struct failure why;
 	const enum fail f = free_busy_of_address(h->node, &q, &call->scratch, &busy, &why);

@@ -97,10 +97,41 @@ static enum fail post_refresh(struct dav_call *call, struct dav_target *t)
 
 static enum fail post_apply(struct dav_call *call, struct dav_target *t)
 {
-	struct ical_resource message;
-	const enum fail f = dav_parse_resource(call, t, &message);
+	return receive_confirmed(t->collection, call->request->body, &call->why);
+}
 
-	return f == FAIL_NONE ? receive_confirmed(t->collection, &message, &call->why) : f;
+static void put_standing(void *out, const struct event_standing *e)
+{
+	static const char *const names[] = { [ITIP_NEW] = "new",
+					     [ITIP_WAITING] = "waiting",
+					     [ITIP_ADDED] = "added",
+					     [ITIP_OUTDATED] = "outdated",
+					     [ITIP_CANCELLED] = "cancelled" };
+
+	buf_puts(out, "<event>");
+	xml_put(out, "uid", e->uid);
+	xml_put(out, "state", view_str(e->refusal ? "refused" : names[e->standing]));
+	if (e->refusal)
+		xml_put(out, "cause", view_str(e->refusal));
+	if (e->name.len > 0) {
+		xml_put(out, "calendar", collection_leaf(e->calendar));
+		xml_put(out, "name", e->name);
+	}
+	buf_puts(out, "</event>\n");
+}
+
+static enum fail post_invitation(struct dav_call *call, struct dav_target *t)
+{
+	enum fail f;
+
+	if (t->collection->account->is_guest)
+		return dav_deny(call, "only the owner can see how an invitation stands");
+	buf_puts(call->out, "<invitations xmlns=\"" NODE_NAMESPACE "\">\n");
+	f = receive_inspect(t->collection->account, call->request->body, put_standing, call->out, &call->why);
+	buf_puts(call->out, "</invitations>\n");
+	call->response->status = 200;
+	call->response->type = TYPE_XML;
+	return f;
 }
 
 struct import_report {
@@ -165,6 +196,7 @@ static const struct {
 	{ "unpublish-busy", DAV_CALENDAR, post_unpublish_busy },
 	{ "refresh", DAV_CALENDAR, post_refresh },
 	{ "apply", DAV_CALENDAR, post_apply },
+	{ "invitation", DAV_CALENDAR, post_invitation },
 	{ "import", DAV_STORED, post_import },
 };
 

@@ -289,6 +289,15 @@ static enum fail put_last_modified(struct dav_item *item)
 	return FAIL_NONE;
 }
 
+static enum fail put_schedule_tag(struct dav_item *item)
+{
+	char tag[ETAG_LEN + 1];
+
+	resource_schedule_tag(item->resource, tag);
+	buf_printf(item->call->out, "\"%s\"", tag);
+	return FAIL_NONE;
+}
+
 static enum fail put_content_type(struct dav_item *item)
 {
 	buf_puts(item->call->out, item->target->is_calendar ? TYPE_CALENDAR "; component=" : TYPE_VCARD);
@@ -372,7 +381,7 @@ const struct dav_property dav_properties[] = {
 	{ CALDAV("schedule-outbox-URL"), principal_put_outbox, .kinds = DAV_PRINCIPAL },
 	{ CALDAV("schedule-default-calendar-URL"), put_default_calendar, .kinds = DAV_INBOX },
 	{ PROPERTY_TRANSP, put_transparency, .kinds = DAV_CALENDAR },
-	{ CALDAV("schedule-tag"), put_etag, .kinds = DAV_CALENDAR_OBJECT },
+	{ CALDAV("schedule-tag"), put_schedule_tag, .kinds = DAV_CALENDAR_OBJECT },
 	/* RFC 6352 6.2, 7.1, 8.3.1 and 10.4.  Only 3.0 is advertised: DAVx5 would else ask for 4.0, and most cards
 	 * would be converted on their way to and from a phone. */
 	{ CARDDAV("addressbook-home-set"), principal_put_contacts_home, .kinds = DAV_PRINCIPAL },

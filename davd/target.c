@@ -1,5 +1,6 @@
 #include "davd/target.h"
 
+#include "groupware/waiting.h"
 #include "lib/base/percent.h"
 #include "mailbox/users/delegates.h"
 
@@ -165,6 +166,19 @@ void dav_put_user_href(struct buf *out, const char *folder, struct view key, con
 
 /* Opening. --------------------------------------------------------------------------------------------------------- */
 
+/* A sealed account's invitations wait until its user is here. */
+static enum fail open_own_account(struct dav_call *call, const struct groupware_access *access)
+{
+	const struct davd_host *h = call->host;
+	const enum fail f = groupware_open(h->node, access, &call->account, &call->why);
+
+	if (f != FAIL_NONE || h->is_restricted || !waiting_has_mail(call->account))
+		return f;
+	groupware_close(&call->account);
+	(void)waiting_apply(h->node, h->user, &call->why); /* a lasting failure is logged in the background */
+	return groupware_open(h->node, access, &call->account, &call->why);
+}
+
 enum fail dav_open_account(struct dav_call *call, struct view owner, bool is_writing)
 {
 	const struct davd_host *h = call->host;
@@ -174,9 +188,11 @@ enum fail dav_open_account(struct dav_call *call, struct view owner, bool is_wri
 
 	groupware_close(&call->account);
 	call->birthdays = (struct birthdays){ 0 };
-	if (is_own || !(h->is_restricted || (h->is_delegate && directory_may_open(call->directory, owner, h->user))))
+	if (is_own)
+		return open_own_account(call, &access);
+	if (!(h->is_restricted || (h->is_delegate && directory_may_open(call->directory, owner, h->user))))
 		f = groupware_open(h->node, &access, &call->account, &call->why);
-	if (!is_own && (f == FAIL_NOTFOUND || f == FAIL_LOCKED))
+	if (f == FAIL_NOTFOUND || f == FAIL_LOCKED)
 		return fail_with(&call->why, FAIL_NOTFOUND, "there is no such account here");
 	return f;
 }

@@ -1,10 +1,14 @@
 #include "groupware/edit.h"
 
 #include "groupware/account.h"
+#include "groupware/memory.h"
+#include "groupware/refresh.h"
 #include "groupware/schedule.h"
 #include "groupware/settle.h"
 #include "groupware/share.h"
 #include "groupware/stored.h"
+#include "ical/ledger.h"
+#include "ical/series_merge.h"
 #include "mailbox/quota.h"
 
 #include "lib/base/banned.h"
@@ -15,6 +19,7 @@ struct editing {
 	struct collection_properties properties;
 	struct op *op;
 	struct quota freed, added;
+	struct view unsent; /* as in struct schedule_change */
 	struct arena arena; /* of the current edit */
 };
 
@@ -128,6 +133,7 @@ static enum fail add_version(struct editing *t, const struct version *v, struct 
 {
 	struct groupware_account *a = t->collection->account;
 	struct blob *message = stored_write(v);
+	const struct resource described = stored_describe(v);
 	struct guid seed;
 
 	if (!message)
@@ -136,48 +142,60 @@ static enum fail add_version(struct editing *t, const struct version *v, struct 
 	t->added.messages++;
 	a->host->rng->fill(a->host->rng, &seed, sizeof(seed));
 	stored_add(t->collection, v, message, seed, t->op);
-	memcpy(e->etag, stored_describe(v).etag, sizeof(e->etag));
+	memcpy(e->etag, described.etag, sizeof(e->etag));
+	resource_schedule_tag(&described, e->schedule_tag);
 	e->is_altered |= a->is_guest && v->resource.kind != ICAL_CONTACT && ical_is_private(v->resource.root);
 	return FAIL_NONE;
 }
 
-/* Scheduling may edit the event: *after is what is to be stored. */
-static enum fail add_messages(struct editing *t, const struct version *before, uint64_t stamp, struct resource_edit *e,
-			      struct ical_resource *after, struct failure *why)
+/* Scheduling may edit the event. */
+static enum fail add_event(struct editing *t, struct resource_edit *e, struct schedule_change *change,
+			   struct failure *why)
 {
-	struct schedule_change change = { .before = before,
-					  .after = e->after ? ical_copy(after->root, &t->arena) : NULL,
-					  .stamp = stamp };
-	const enum fail f = schedule_add_messages(t->collection, &change, t->op, &t->arena, why);
+	enum fail f = FAIL_NONE;
+	struct version next;
 
-	if (f != FAIL_NONE || !change.after || !change.is_edited)
+	if (e->arrival) {
+		change->heard = e->arrival->heard;
+		change->is_minor = e->arrival->outcome.is_minor;
+		if (e->arrival->outcome.needs_refresh)
+			refresh_note_due(t->collection->account, e->after->root, change->stamp, t->op);
+	} else {
+		f = schedule_change(t->collection, change, t->op, &t->arena, why);
+	}
+	t->unsent = change->unsent.len > 0 ? change->unsent : t->unsent;
+	if (f != FAIL_NONE || !change->after)
 		return f;
-	e->is_altered = true;
-	return ical_resource_parse(ical_write(change.after, &t->arena), &t->arena, after, why);
+	e->is_altered |= change->is_edited;
+	next = version_edit(change->base, e->name, change->after, change->stamp, &t->arena);
+	next.heard = change->heard;
+	ledger_note_last_edit(&next, change->base && change->is_minor ? ledger_last_edit(change->base) : change->stamp,
+			      &t->arena);
+	f = change->base ? series_note_edit(change->base, &next, &t->arena, why) : FAIL_NONE;
+	return f == FAIL_NONE ? add_version(t, &next, e, why) : f;
 }
 
 static enum fail add_edit(struct editing *t, struct resource_edit *e, struct failure *why)
 {
 	struct node_host *host = t->collection->account->host;
-	struct ical_resource after = e->after ? *e->after : (struct ical_resource){ 0 };
+	struct schedule_change change = {
+		.after = e->after, .is_silent = e->is_silent, .is_stale = e->is_stale, .comment = e->comment
+	};
 	struct version previous = { 0 }, next;
-	const struct version *before;
-	uint64_t stamp;
 	enum fail f = e->after ? check_new(t, e, why) : FAIL_NONE;
 
 	if (f == FAIL_NONE)
 		f = take_previous(t, e, &previous, why);
-	if (f != FAIL_NONE)
+	change.before = change.base = previous.name.len > 0 ? &previous : NULL;
+	if (f != FAIL_NONE || (!change.before && !e->after))
 		return f;
-	before = previous.name.len > 0 ? &previous : NULL;
-	stamp = version_next_stamp(before, clock_unix_s(host->clock),
-				   e->fingerprint ? e->fingerprint : rng_u64(host->rng));
-	if (t->collection->is_calendar && !e->is_silent)
-		f = add_messages(t, before, stamp, e, &after, why);
-	if (f != FAIL_NONE || !e->after)
-		return f;
-	next = version_edit(before, e->name, &after, stamp, &t->arena);
-	next.heard = version_map_unite(next.heard, e->heard, &t->arena);
+	change.stamp = version_next_stamp(change.before, clock_unix_s(host->clock),
+					  e->fingerprint ? e->fingerprint : rng_u64(host->rng));
+	if (t->collection->is_calendar && !collection_is_subscription(t->collection->name))
+		return add_event(t, e, &change, why);
+	if (!e->after)
+		return FAIL_NONE;
+	next = version_edit(change.before, e->name, e->after, change.stamp, &t->arena);
 	return add_version(t, &next, e, why);
 }
 
@@ -225,6 +243,8 @@ static enum fail end_editing(struct editing *t, enum fail f, struct failure *why
 		return f;
 	}
 	f = groupware_apply(t->collection->account, t->op, why);
+	if (f == FAIL_NONE && t->unsent.len > 0)
+		schedule_report_unsent(t->collection->account, t->unsent);
 	return f == FAIL_EXISTS ? FAIL_CONFLICT : f;
 }
 
@@ -250,16 +270,37 @@ enum fail edit_resource(struct collection *c, struct resource_edit *e, struct fa
 	const enum fail f = edit_resources(c, e, 1, &failed, why);
 
 	if (f == FAIL_NONE && c->is_calendar && !e->is_silent && e->after && !e->before)
-		schedule_remove_delivered(c, e->after->root, &c->account->arena);
+		schedule_remove_delivered(c, e->after, &c->account->arena);
 	return f;
 }
 
 /* Moving. ---------------------------------------------------------------------------------------------------------- */
 
+/* A move is a minor edit, and the other calendar remembers it. */
+static enum fail move_version(struct editing *t, struct editing *source, struct view name, struct version *v,
+			      struct failure *why)
+{
+	struct node_host *host = t->collection->account->host;
+	const struct version before = *v;
+	const uint64_t stamp = version_next_stamp(v, clock_unix_s(host->clock), rng_u64(host->rng));
+	struct version_map memory = { 0 };
+	enum fail f;
+
+	*v = version_edit(&before, name, &before.resource, stamp, &t->arena);
+	if (!t->collection->is_calendar)
+		return FAIL_NONE;
+	f = memory_read(t->collection->account, &v->resource, &t->arena, &memory, why);
+	v->heard = version_map_unite(v->heard, memory, &t->arena);
+	ledger_note_last_edit(v, ledger_last_edit(&before), &t->arena);
+	if (f != FAIL_NONE || t == source)
+		return f;
+	return memory_add_removal(source->collection, &before, stamp, (struct version_map){ 0 }, source->op, &t->arena,
+				  why);
+}
+
 static enum fail add_moved(struct editing *t, struct editing *source, const struct resource *r, struct resource_edit *e,
 			   struct failure *why)
 {
-	struct node_host *host = t->collection->account->host;
 	struct resource holder;
 	struct version v;
 	enum fail f = remove_resource(source, r, why);
@@ -280,9 +321,8 @@ static enum fail add_moved(struct editing *t, struct editing *source, const stru
 	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
 		return f;
 	t->freed = t == source ? t->freed : (struct quota){ t->freed.octets + r->place.size, t->freed.messages + 1 };
-	v = version_edit(&v, e->name, &v.resource,
-			 version_next_stamp(&v, clock_unix_s(host->clock), rng_u64(host->rng)), &t->arena);
-	return add_version(t, &v, e, why);
+	f = move_version(t, source, e->name, &v, why);
+	return f == FAIL_NONE ? add_version(t, &v, e, why) : f;
 }
 
 enum fail edit_move(struct collection *from, const struct resource *r, struct collection *to, struct resource_edit *e,
@@ -308,7 +348,7 @@ static bool is_only_imported(const struct version *v, struct arena *arena)
 	return v->heard.n == 0 && view_equal(v->name, edit_derive_name(&v->resource, arena));
 }
 
-static enum fail end_meetings(struct collection *c, struct op *op, struct failure *why)
+static enum fail end_meetings(struct collection *c, struct op *op, struct view *unsent, struct failure *why)
 {
 	struct node_host *host = c->account->host;
 	const int64_t now = clock_unix_s(host->clock);
@@ -322,10 +362,12 @@ static enum fail end_meetings(struct collection *c, struct op *op, struct failur
 
 		f = resource_read(c, &coming.at[i], &arena, &v, why);
 		if (f == FAIL_NONE && !is_only_imported(&v, &arena)) {
-			struct schedule_change change = { &v,
-							  .stamp = version_next_stamp(&v, now, rng_u64(host->rng)) };
+			struct schedule_change change = { &v, &v,
+							  .stamp = version_next_stamp(&v, now, rng_u64(host->rng)),
+							  .is_in_bulk = true };
 
-			f = schedule_add_messages(c, &change, op, &arena, why);
+			f = schedule_change(c, &change, op, &arena, why);
+			*unsent = change.unsent.len > 0 ? change.unsent : *unsent;
 		}
 		arena_reset(&arena);
 	}
@@ -336,6 +378,7 @@ static enum fail end_meetings(struct collection *c, struct op *op, struct failur
 /* A guest could otherwise delete private events. */
 enum fail edit_delete_collection(struct collection *c, bool is_silent, struct failure *why)
 {
+	struct view unsent = VIEW_NONE;
 	struct op *op;
 	enum fail f;
 
@@ -347,10 +390,13 @@ enum fail edit_delete_collection(struct collection *c, bool is_silent, struct fa
 	if (f != FAIL_NONE)
 		return f;
 	op = op_create_replace(c->name, COLLECTION_DELETE);
-	f = c->is_calendar && !is_silent ? end_meetings(c, op, why) : FAIL_NONE;
+	f = c->is_calendar && !is_silent ? end_meetings(c, op, &unsent, why) : FAIL_NONE;
 	if (f == FAIL_NONE)
-		return groupware_apply(c->account, op, why);
-	op_unref(&op);
+		f = groupware_apply(c->account, op, why);
+	else
+		op_unref(&op);
+	if (f == FAIL_NONE && unsent.len > 0)
+		schedule_report_unsent(c->account, unsent);
 	return f;
 }
 

@@ -6,17 +6,20 @@
 #define GROUPWARE_EDIT_H
 
 #include "groupware/resource.h"
+#include "ical/itip.h"
 
 struct resource_edit {
 	struct view name;
-	const struct resource *before;     /* what has that name now; or NULL */
-	const struct ical_resource *after; /* NULL: it is deleted */
-	bool is_silent;                    /* no scheduling message is sent */
-	struct version_map heard;          /* added to that of the version (ical/itip.h) */
-	uint64_t fingerprint;              /* unless 0, the random bits of its stamp (import_rules.h) */
+	const struct resource *before;      /* what has that name now; or NULL */
+	const struct ical_resource *after;  /* NULL: it is deleted */
+	bool is_silent;                     /* no scheduling message is sent */
+	bool is_stale;                      /* the client has checked the Schedule-Tag, and not the ETag */
+	struct view comment;                /* for a reply that declines */
+	const struct itip_arrival *arrival; /* the message whose result `after` is; or NULL */
+	uint64_t fingerprint;               /* unless 0, the random bits of its stamp (import_rules.h) */
 
 	/* The results. */
-	char etag[ETAG_LEN + 1];
+	char etag[ETAG_LEN + 1], schedule_tag[ETAG_LEN + 1];
 	bool is_altered; /* the stored text is not that of `after` */
 	enum edit_refusal {
 		EDIT_OTHER,

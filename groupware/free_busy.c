@@ -1,6 +1,6 @@
 /* groupware/free_busy.c - busy time (free_busy.h), and the call `free-busy` that asks a holder for it:
  *
- *     header: {"from": SECONDS, "to": SECONDS}
+ *     header: {"from": SECONDS, "to": SECONDS, "mask": UID}
  *     holder: {"busy": [[FROM, TO, IS_TENTATIVE], …]}, or {"error": TEXT, "cause": "sealed", "limit" or "later"} */
 #include "groupware/free_busy.h"
 
@@ -8,8 +8,10 @@
 
 #include "groupware/schedule.h"
 #include "lib/base/array.h"
+#include "lib/base/json_get.h"
 #include "lib/base/json_make.h"
 #include "mailbox/users/colleagues.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/released.h"
 #include "mailbox/users/senders.h"
 #include "replicate/cluster/pass.h"
@@ -24,6 +26,7 @@
 
 struct busy_list {
 	struct ical_span range;
+	struct view masked_uid;
 	struct busy_period *at;
 	size_t n, capacity;
 };
@@ -118,7 +121,7 @@ static enum fail add_event(struct busy_list *l, struct collection *c, const stru
 		n++;
 	kinds = arena_alloc(scratch, n * sizeof(kinds[0]));
 	for (size_t i = 0; i < n; i++)
-		kinds[i] = kind_of(instances[i], &party, v.heard.n > 0);
+		kinds[i] = kind_of(instances[i], &party, itip_was_delivered(&v));
 	for (size_t i = 0; i < found.n && f == FAIL_NONE; i++)
 		if (kinds[found.at[i].instance] != BUSY_NOT)
 			f = add_period(l, found.at[i].span, kinds[found.at[i].instance] == BUSY_TENTATIVE, why);
@@ -143,7 +146,7 @@ static enum fail add_calendar(struct busy_list *l, struct collection *c, bool sk
 		f = resource_list(c, &l->range, &all, why);
 	arena_init(&scratch);
 	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++) {
-		if (all.at[i].kind == ICAL_EVENT)
+		if (all.at[i].kind == ICAL_EVENT && !view_equal(all.at[i].uid, l->masked_uid))
 			f = add_event(l, c, &all.at[i], &window, &scratch, why);
 		arena_reset(&scratch);
 	}
@@ -187,7 +190,8 @@ static enum fail add_account(struct busy_list *l, struct node_host *host, struct
 static void serve_free_busy(void *host, struct pass_conn *conn, const struct pass_request *r)
 {
 	struct busy_list l = { .range = { json_integer_value(json_object_get(r->fields, "from")),
-					  json_integer_value(json_object_get(r->fields, "to")) } };
+					  json_integer_value(json_object_get(r->fields, "to")) },
+			       json_get_text(r->fields, "mask") };
 	json_t *answer, *busy = json_array();
 	struct failure why;
 	enum fail f = check_range(l.range, &why);
@@ -244,7 +248,8 @@ static enum fail ask_holder(struct busy_list *l, struct node_host *host, struct 
 	const struct pass_request request = {
 		.service = FREE_BUSY_SERVICE,
 		.user = user,
-		.fields = json_pack("{s:I, s:I}", "from", (json_int_t)l->range.from, "to", (json_int_t)l->range.to),
+		.fields = json_pack("{s:I, s:I, s:o}", "from", (json_int_t)l->range.from, "to", (json_int_t)l->range.to,
+				    "mask", json_make_text(l->masked_uid)),
 	};
 	struct pass_conn *conn = NULL;
 	json_t *answer = NULL;
@@ -261,34 +266,41 @@ static enum fail ask_holder(struct busy_list *l, struct node_host *host, struct 
 	return f;
 }
 
-/* Returns the key of the user whose address it is, if the one who asks may know; otherwise empty. */
-static struct view find_colleague(const struct directory *d, const struct free_busy_question *q, struct arena *arena)
+/* Gets the users for whom the address stands, as far as the one who asks may know them. */
+static size_t find_colleagues(const struct directory *d, const struct free_busy_question *q, struct arena *arena,
+			      struct view **out)
 {
+	const bool is_group = directory_is_group(d, q->address);
 	struct directory_targets targets;
 	struct colleague colleague;
+	size_t n = 0;
 
 	if (directory_resolve(d, q->address, arena, &targets, NULL) != FAIL_NONE)
-		return VIEW_NONE;
+		return 0;
+	directory_restrict_targets(d, q->address, false, &(struct group_poster){ q->user }, arena, &targets);
+	*out = arena_alloc(arena, (targets.n + 1) * sizeof(**out));
 	for (const struct directory_target *t = targets.at; t < targets.at + targets.n; t++)
-		if (t->user.len > 0 && colleague_find(d, &(struct colleague_viewer){ q->user }, t->user, &colleague))
-			return directory_is_address_of(d, q->address, t->user) ? t->user : VIEW_NONE;
-	return VIEW_NONE;
+		if (t->user.len > 0 && colleague_find(d, &(struct colleague_viewer){ q->user }, t->user, &colleague) &&
+		    (is_group || directory_is_address_of(d, q->address, t->user)))
+			(*out)[n++] = t->user;
+	return n;
 }
 
 enum fail free_busy_of_address(struct node_host *host, const struct free_busy_question *q, struct arena *arena,
 			       struct busy_periods *out, struct failure *why)
 {
 	struct directory *d = host->directory(host);
-	const struct view user = find_colleague(d, q, arena);
-	struct busy_list l = { .range = q->range };
+	struct view *users = NULL;
+	const size_t n = find_colleagues(d, q, arena, &users);
+	struct busy_list l = { q->range, q->masked_uid };
 	enum fail f = check_range(q->range, why);
 
-	if (f == FAIL_NONE && user.len == 0)
-		f = fail_with(why, FAIL_NOTFOUND, "that is not the address of a user in your domain");
-	if (f == FAIL_NONE)
-		f = account_is_served(host->store, d, identity_id(host->identity), user)
-			    ? add_account(&l, host, user, why)
-			    : ask_holder(&l, host, user, why);
+	if (f == FAIL_NONE && n == 0)
+		f = fail_with(why, FAIL_NOTFOUND, "that is not the address of a user or a group in your domain");
+	for (size_t i = 0; i < n && f == FAIL_NONE; i++)
+		f = account_is_served(host->store, d, identity_id(host->identity), users[i])
+			    ? add_account(&l, host, users[i], why)
+			    : ask_holder(&l, host, users[i], why);
 	if (f == FAIL_NONE)
 		*out = join_periods(&l, arena);
 	mem_free(l.at);

@@ -30,12 +30,13 @@ struct free_busy_question {
 	struct view user;    /* who asks, by key */
 	struct view address; /* about whom, without "mailto:" */
 	struct ical_span range;
+	struct view masked_uid; /* of a meeting that does not count, because it is being planned; may be empty */
 };
 
-/* Finds the busy time in all calendars of a user, except transparent ones, on this node or at a holder.  The caller
- * must have no account open for writing.  Any failure means "unknown", never "free": FAIL_NOTFOUND: the address is not
- * that of one user in the domain of the user who asks.  FAIL_LOCKED: the account is sealed.  FAIL_LATER: no holder
- * answers.  FAIL_REFUSED: a limit above. */
+/* Finds the busy time in all calendars of a user, or of a group's members, except transparent ones, on this node or at
+ * a holder.  The caller must have no account open for writing.  Any failure means "unknown", never "free":
+ * FAIL_NOTFOUND: the address is not that of users in the domain of the user who asks.  FAIL_LOCKED: the account is
+ * sealed.  FAIL_LATER: no holder answers.  FAIL_REFUSED: a limit above. */
 enum fail free_busy_of_address(struct node_host *host, const struct free_busy_question *q, struct arena *arena,
 			       struct busy_periods *out, struct failure *why);
 /* Returns the request status for its result (RFC 5546 3.6): "2.0;Success". */

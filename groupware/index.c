@@ -54,11 +54,11 @@ struct index_entry *index_find_shown(const struct resource_index *x, enum index_
 	return NULL;
 }
 
-struct index_entry *index_find_name_hash(const struct resource_index *x, uint64_t hash)
+struct index_entry *index_find_hash(const struct resource_index *x, enum index_key key, uint64_t hash)
 {
-	const struct index_chain *chain = find_chain(x, BY_NAME, hash);
+	const struct index_chain *chain = find_chain(x, key, hash);
 
-	return chain ? index_find_shown(x, BY_NAME, chain->first->resource.name) : NULL;
+	return chain ? index_find_shown(x, key, key_of(chain->first, key)) : NULL;
 }
 
 struct index_entry *index_find_place(const struct resource_index *x, const struct resource_place *place)
@@ -222,6 +222,7 @@ static void add_entry(struct resource_index *x, const struct message *m, const s
 			link_entry(x, e, key);
 	x->bytes += entry_bytes(e);
 	x->may_have_rivals |= index_has_rival(x, e);
+	x->recalled_table = x->recalled[memory_record_of(stored_hash_name(uid))] = (struct oid){ 0 };
 }
 
 static void remove_entry(struct resource_index *x, struct index_entry *e)

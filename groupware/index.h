@@ -10,7 +10,7 @@
 
 #include <uthash.h>
 
-#include "groupware/resource.h"
+#include "groupware/memory.h"
 
 enum index_key { BY_NAME, BY_UID, INDEX_KEYS };
 
@@ -46,6 +46,7 @@ struct resource_index {
 	bool has_sealed; /* then it holds only for the keys with this hash: */
 	uint64_t keys_hash;
 	bool may_have_rivals;
+	struct oid recalled_table, recalled[MEMORY_RECORDS]; /* that its versions were checked against (recall.h) */
 	size_t bytes;
 };
 
@@ -62,7 +63,7 @@ struct index_entry *index_next(const struct resource_index *x, enum index_key ke
 			       const struct index_entry *after);
 /* These return NULL if there is none. */
 struct index_entry *index_find_shown(const struct resource_index *x, enum index_key key, struct view text);
-struct index_entry *index_find_name_hash(const struct resource_index *x, uint64_t hash);
+struct index_entry *index_find_hash(const struct resource_index *x, enum index_key key, uint64_t hash);
 struct index_entry *index_find_place(const struct resource_index *x, const struct resource_place *place);
 
 /* True if a contact has the mail address. */

@@ -1,6 +1,7 @@
 #include "groupware/receive.h"
 
 #include "groupware/edit.h"
+#include "groupware/memory.h"
 #include "groupware/schedule.h"
 #include "ical/fields.h"
 #include "mailbox/seal/seal_keys.h"
@@ -11,72 +12,108 @@
 
 #define ATTEMPTS_MAX 4u /* while other nodes' changes of the event arrive */
 
-/* `stored` may be NULL. */
-static enum fail apply_to(struct collection *c, const struct resource *stored, const struct received_itip *m,
-			  struct failure *why)
+enum itip_source receive_source_of(const struct directory *d, struct view user, struct view sender)
 {
-	struct arena *arena = &c->account->arena;
-	struct itip_arrival arrival = { .from = m->from, .party = schedule_party(c->account) };
-	struct resource_edit edit = { .before = stored, .is_silent = true };
-	struct ical_resource message, result;
-	struct version version;
-	enum fail f = ical_resource_parse(m->text, arena, &message, why); /* anew, since applying edits it */
+	struct colleague room;
 
-	if (f == FAIL_NONE && stored)
-		f = resource_read(c, stored, arena, &version, why);
-	if (f != FAIL_NONE)
+	if (sender.len == 0 ||
+	    (directory_is_room(d, user) && !colleague_find(d, &(struct colleague_viewer){ sender }, user, &room)))
+		return ITIP_FROM_OUTSIDE;
+	return ITIP_FROM_COLLEAGUE;
+}
+
+/* One event. ------------------------------------------------------------------------------------------------------- */
+
+struct reception {
+	struct groupware_account *account;
+	const struct received_itip *received;
+	struct collection *calendars, *for_new;
+	bool is_trial; /* nothing is stored */
+	const struct ical_resource *message;
+	struct event_standing found;
+	struct arena arena;
+};
+
+static bool is_same_map(struct version_map a, struct version_map b)
+{
+	return a.n == b.n && (a.n == 0 || memcmp(a.at, b.at, a.n * sizeof(a.at[0])) == 0);
+}
+
+static enum fail remember(struct reception *r, const struct itip_arrival *arrival, struct failure *why)
+{
+	struct op *op = NULL;
+	enum fail f;
+
+	if (arrival->source == ITIP_FROM_REFRESH)
+		return arrival->memory.n > 0 ? FAIL_NONE
+					     : fail_with(why, FAIL_NOTFOUND, "the invitation has not arrived");
+	f = memory_add(r->account, r->message, arrival->heard, &r->arena, &op, why);
+	return op ? groupware_apply(r->account, op, why) : f;
+}
+
+/* `stored` and `version` may be NULL. */
+static enum fail store(struct reception *r, struct collection *c, const struct resource *stored,
+		       const struct version *version, const struct itip_arrival *arrival, struct failure *why)
+{
+	struct resource_edit edit = { .before = stored, .is_silent = true, .arrival = arrival };
+	struct ical_resource result = version ? version->resource : *r->message;
+	enum fail f = FAIL_NONE;
+
+	if (!arrival->result && !stored)
+		return remember(r, arrival, why);
+	if (arrival->result)
+		f = ical_resource_parse(ical_write(arrival->result, &r->arena), &r->arena, &result, why);
+	if (f != FAIL_NONE ||
+	    (version && view_equal(result.text, version->resource.text) && is_same_map(arrival->heard, version->heard)))
 		return f;
-	if (stored && stored->kind != message.kind)
-		return fail_with(why, FAIL_REFUSED, "its UID is that of another kind of entry");
-	arrival.message = message.root;
-	arrival.stored = stored ? &version : NULL;
-	f = itip_apply(&arrival, arena, why);
-	if (f == FAIL_NONE)
-		f = ical_resource_parse(ical_write(arrival.result, arena), arena, &result, why);
-	if (f != FAIL_NONE)
-		return f;
-	edit.name = stored ? stored->name : edit_derive_name(&result, arena);
+	edit.name = stored ? stored->name : edit_derive_name(&result, &r->arena);
 	edit.after = &result;
-	edit.heard = arrival.heard;
 	return edit_resource(c, &edit, why);
 }
 
-static enum fail add_new(struct groupware_account *a, const struct received_itip *m, struct failure *why)
+/* `stored` may be NULL. */
+static enum fail apply_to(struct reception *r, struct collection *c, const struct resource *stored, struct failure *why)
 {
-	struct colleague room;
-	struct collection *c;
-	enum fail f;
+	struct itip_arrival arrival = { ical_copy(r->message->root, &r->arena), r->received->from, r->received->source,
+					.party = schedule_party(r->account),
+					.now = clock_unix_s(r->account->host->clock) };
+	struct version version;
+	enum fail f = stored ? resource_read(c, stored, &r->arena, &version, why) : FAIL_NONE;
 
-	if (m->sender.len == 0)
-		return fail_with(why, FAIL_REFUSED, "the event is in no calendar, and its sender is not a local user");
-	if (directory_is_room(a->directory, a->owner) &&
-	    !colleague_find(a->directory, &(struct colleague_viewer){ m->sender }, a->owner, &room))
-		return fail_with(why, FAIL_REFUSED, "only users of its own domain can book a room");
-	f = collection_find(a, VIEW(CALENDARS_PREFIX COLLECTION_DEFAULT), &c, why);
-	return f == FAIL_NONE ? apply_to(c, NULL, m, why) : f;
-}
-
-static bool is_reply(const struct ical_resource *message)
-{
-	return ical_is(view_trim(ical_value(message->root, "METHOD")), "REPLY");
+	if (f == FAIL_NONE)
+		f = memory_read(r->account, stored ? &version.resource : r->message, &r->arena, &arrival.memory, why);
+	if (f != FAIL_NONE)
+		return f;
+	if (stored) {
+		r->found.calendar = c->name;
+		r->found.name = stored->name;
+		arrival.stored = version.resource.root;
+		arrival.heard = version.heard;
+	}
+	if (stored && stored->kind != r->message->kind)
+		return fail_with(why, FAIL_REFUSED, "its UID is that of another kind of entry");
+	if (arrival.source == ITIP_FROM_USER)
+		arrival.from = ical_who(itip_author(r->message->root));
+	f = itip_apply(&arrival, &r->arena, why);
+	r->found.standing = arrival.standing;
+	return f == FAIL_NONE && !r->is_trial ? store(r, c, stored, stored ? &version : NULL, &arrival, why) : f;
 }
 
 /* Applies the message in each calendar that `counts` and has the UID.  FAIL_NOTFOUND: there is none. */
-static enum fail apply_to_copies(struct collection *c, bool (*counts)(struct view name), struct view uid,
-				 const struct received_itip *m, struct failure *why)
+static enum fail apply_to_copies(struct reception *r, bool (*counts)(struct view name), struct failure *why)
 {
 	enum fail result = FAIL_NOTFOUND;
 
-	for (; c && c->is_calendar; c = c->next) {
+	for (struct collection *c = r->calendars; c && c->is_calendar; c = c->next) {
 		struct failure absent;
 		struct resource stored;
-		enum fail f = counts(c->name) ? resource_find_uid(c, uid, &stored, &absent) : FAIL_NOTFOUND;
+		enum fail f = counts(c->name) ? resource_find_uid(c, r->message->uid, &stored, &absent) : FAIL_NOTFOUND;
 
 		if (f == FAIL_NOTFOUND)
 			continue;
 		if (f != FAIL_NONE)
 			return fail_with(why, f, "%s", absent.text);
-		f = apply_to(c, &stored, m, why);
+		f = apply_to(r, c, &stored, why);
 		if (f != FAIL_NONE && f != FAIL_REFUSED)
 			return f;
 		result = result == FAIL_NONE ? result : f;
@@ -86,33 +123,75 @@ static enum fail apply_to_copies(struct collection *c, bool (*counts)(struct vie
 
 /* A restored copy stays as it was.  But an organizer who has no other copy can send updates from it, and gets the
  * replies there. */
-static enum fail apply_in_account(struct groupware_account *a, const struct received_itip *m, struct failure *why)
+static enum fail apply_event(struct reception *r, const struct ical_resource *message, struct failure *why)
 {
-	struct collection *all = NULL;
-	struct ical_resource message;
-	enum fail f = ical_resource_parse(m->text, &a->arena, &message, why);
+	enum fail f;
 
-	if (f == FAIL_NONE)
-		f = collection_list(a, &all, why);
-	if (f != FAIL_NONE)
-		return f;
-	f = apply_to_copies(all, collection_has_originals, message.uid, m, why);
-	if (f == FAIL_NOTFOUND && is_reply(&message))
-		f = apply_to_copies(all, collection_is_restored, message.uid, m, why);
-	return f == FAIL_NOTFOUND ? add_new(a, m, why) : f;
+	arena_reset(&r->arena);
+	r->message = message;
+	r->found = (struct event_standing){ message->uid };
+	f = apply_to_copies(r, collection_has_originals, why);
+	if (f == FAIL_NOTFOUND && itip_is_reply(message->root))
+		f = apply_to_copies(r, collection_is_restored, why);
+	return f == FAIL_NOTFOUND ? apply_to(r, r->for_new, NULL, why) : f;
 }
 
-enum fail receive_confirmed(struct collection *c, const struct ical_resource *message, struct failure *why)
-{
-	const struct ical_line *author =
-		ical_find(ical_main(message->root), is_reply(message) ? "ATTENDEE" : "ORGANIZER");
-	struct resource stored;
-	const enum fail f = resource_find_uid(c, message->uid, &stored, why);
+/* A message. ------------------------------------------------------------------------------------------------------- */
 
-	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
-		return f;
-	return apply_to(c, f == FAIL_NONE ? &stored : NULL,
-			&(struct received_itip){ message->text, ical_address(author) }, why);
+static enum fail explain(const struct reception *r, struct failure *why)
+{
+	const bool is_cancellation = ical_is(view_trim(ical_value(r->message->root, "METHOD")), "CANCEL");
+
+	if (r->found.standing == ITIP_NEW && r->received->source == ITIP_FROM_OUTSIDE)
+		return fail_with(why, FAIL_REFUSED, "the event is in no calendar, and its sender is not a colleague");
+	if (r->found.standing == ITIP_OUTDATED)
+		return fail_with(why, FAIL_REFUSED, "it is out of date, or not from an attendee");
+	if (r->found.standing == ITIP_CANCELLED && !is_cancellation)
+		return fail_with(why, FAIL_REFUSED, "the meeting has been cancelled");
+	return FAIL_NONE;
+}
+
+/* An event that is refused does not keep the others from being applied.  `each` may be NULL. */
+static enum fail apply_all(struct reception *r, void (*each)(void *ctx, const struct event_standing *e), void *ctx,
+			   struct failure *why)
+{
+	struct ical_resource *events = arena_room(&r->account->arena, ITIP_EVENTS_MAX * sizeof(events[0]));
+	size_t n = 0;
+	enum fail result = itip_split(r->received->text, &r->account->arena, events, &n, why);
+
+	if (result == FAIL_NONE)
+		result = collection_list(r->account, &r->calendars, why);
+	if (result != FAIL_NONE)
+		return result;
+	r->for_new = r->for_new ? r->for_new : r->calendars;
+	arena_init(&r->arena);
+	for (size_t i = 0; i < n && (result == FAIL_NONE || result == FAIL_REFUSED); i++) {
+		struct failure cause;
+		enum fail f = apply_event(r, &events[i], &cause);
+
+		r->found.refusal = f == FAIL_REFUSED ? cause.text : NULL;
+		if (each && (f == FAIL_NONE || f == FAIL_REFUSED))
+			each(ctx, &r->found);
+		else if ((f = f == FAIL_NONE ? explain(r, &cause) : f) != FAIL_NONE)
+			result = fail_with(why, f, "%s", cause.text);
+	}
+	arena_finish(&r->arena);
+	return result;
+}
+
+enum fail receive_confirmed(struct collection *c, struct view text, struct failure *why)
+{
+	return apply_all(&(struct reception){ c->account, &(struct received_itip){ text, .source = ITIP_FROM_USER },
+					      .for_new = c },
+			 NULL, NULL, why);
+}
+
+enum fail receive_inspect(struct groupware_account *a, struct view text,
+			  void (*each)(void *ctx, const struct event_standing *e), void *ctx, struct failure *why)
+{
+	return apply_all(
+		&(struct reception){ a, &(struct received_itip){ text, .source = ITIP_FROM_USER }, .is_trial = true },
+		each, ctx, why);
 }
 
 enum fail receive_itip(struct node_host *host, struct view user, const struct received_itip *m, struct failure *why)
@@ -130,7 +209,7 @@ enum fail receive_itip(struct node_host *host, struct view user, const struct re
 			f = a->is_sealed && !access.keys
 				    ? fail_with(why, FAIL_LOCKED,
 						"the account is sealed, and its user is not logged in")
-				    : apply_in_account(a, m, why);
+				    : apply_all(&(struct reception){ a, m }, NULL, NULL, why);
 		groupware_close(&a);
 	}
 	seal_keys_unref(&access.keys);

@@ -7,6 +7,14 @@
 
 #include "lib/base/banned.h"
 
+void resource_schedule_tag(const struct resource *r, char out[ETAG_LEN + 1])
+{
+	if (r->meeting_stamp)
+		(void)snprintf(out, ETAG_LEN + 1, "%016llx", (unsigned long long)r->meeting_stamp);
+	else
+		memcpy(out, r->etag, ETAG_LEN + 1);
+}
+
 enum fail resource_list(struct collection *c, const struct ical_span *range, struct resources *out, struct failure *why)
 {
 	struct resources all = { 0 };

@@ -17,9 +17,10 @@ struct resource {
 	struct view name, uid;   /* a contact may have no UID */
 	char etag[ETAG_LEN + 1]; /* without quotes */
 	enum ical_kind kind;
-	bool is_redacted; /* it is private, and the user is a guest */
-	uint32_t len;     /* of the text, in bytes; 0 if it is redacted */
-	uint64_t stamp;   /* of its last edit (ical/version.h) */
+	bool is_redacted;       /* it is private, and the user is a guest */
+	uint32_t len;           /* of the text, in bytes; 0 if it is redacted */
+	uint64_t stamp;         /* of its last edit (ical/version.h) */
+	uint64_t meeting_stamp; /* of a meeting: that of its last edit that was not minor (ical/ledger.h); else 0 */
 	struct ical_extent extent;
 	struct resource_place { /* where its version is stored; private */
 		struct guid guid;
@@ -32,6 +33,9 @@ struct resources {
 	struct resource *at;
 	size_t n;
 };
+
+/* Gets an event's Schedule-Tag, without quotes (RFC 6638 3.2.10).  Answers and personal fields do not change it. */
+void resource_schedule_tag(const struct resource *r, char out[ETAG_LEN + 1]);
 
 /* Lists the resources that may have an occurrence in the range; NULL: all. */
 enum fail resource_list(struct collection *c, const struct ical_span *range, struct resources *out,

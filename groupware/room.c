@@ -16,6 +16,7 @@ struct booking {
 	uint64_t first_stamp;
 	struct view *answers; /* by instance: those to be given; NULL: there are none */
 	size_t n_instances;
+	struct view comment; /* why it is declined */
 	struct booking *next;
 };
 
@@ -138,15 +139,31 @@ static size_t find_taken(const struct room_plan *p, int64_t time)
 	return low;
 }
 
-static bool fits(const struct room_plan *p, const struct claim *c)
+/* Returns the claim's earliest occurrence whose time is taken; or NULL. */
+static const struct ical_occurrence *find_clash(const struct room_plan *p, const struct claim *c)
 {
-	for (size_t i = 0; i < c->n; i++) {
-		const size_t next = find_taken(p, c->at[i].span.from);
+	const struct ical_occurrence *first = NULL;
 
-		if (next < p->n_taken && p->taken[next].from < c->at[i].span.to)
-			return false;
+	for (const struct ical_occurrence *o = c->at; c->n > 0 && o < c->at + c->n; o++) {
+		const size_t next = find_taken(p, o->span.from);
+
+		if (next < p->n_taken && p->taken[next].from < o->span.to &&
+		    (!first || o->span.from < first->span.from))
+			first = o;
 	}
-	return !c->is_unbounded;
+	return first;
+}
+
+static struct view explain_refusal(const struct ical_occurrence *clash, struct arena *arena)
+{
+	const char *digits;
+	char text[64];
+
+	if (!clash)
+		return VIEW("The room cannot check a meeting that repeats so often.");
+	digits = arena_str(arena, ical_time_write((struct ical_time){ clash->span.from + clash->start_shift }, arena));
+	(void)snprintf(text, sizeof(text), "The room is taken on %.4s-%.2s-%.2s.", digits, digits + 4, digits + 6);
+	return arena_copy(arena, view_str(text));
 }
 
 static void take_span(struct room_plan *p, struct ical_span span)
@@ -182,7 +199,8 @@ static int by_precedence(const void *a, const void *b)
 
 static void decide_claim(struct room_plan *p, const struct claim *c)
 {
-	const bool is_granted = c->state == CLAIM_ENTERED || fits(p, c);
+	const struct ical_occurrence *clash = find_clash(p, c);
+	const bool is_granted = c->state == CLAIM_ENTERED || (!clash && !c->is_unbounded);
 	struct booking *b = c->booking;
 
 	for (size_t i = 0; i < c->n && is_granted; i++)
@@ -192,6 +210,8 @@ static void decide_claim(struct room_plan *p, const struct claim *c)
 	if (!b->answers)
 		b->answers = arena_alloc(&p->account->arena, b->n_instances * sizeof(b->answers[0]));
 	b->answers[c->instance] = view_str(is_granted ? "ACCEPTED" : "DECLINED");
+	if (!is_granted && b->comment.len == 0)
+		b->comment = explain_refusal(clash, &p->account->arena);
 }
 
 static enum fail store_answers(struct room_plan *p, const struct booking *b, struct failure *why)
@@ -210,7 +230,9 @@ static enum fail store_answers(struct room_plan *p, const struct booking *b, str
 			ical_set_param(itip_find_own(instances[i], &p->party), "PARTSTAT", b->answers[i], &p->scratch);
 	f = ical_resource_parse(ical_write(edited, &p->scratch), &p->scratch, &after, why);
 	return f == FAIL_NONE ? edit_resource(b->calendar,
-					      &(struct resource_edit){ b->resource->name, b->resource, &after }, why)
+					      &(struct resource_edit){ b->resource->name, b->resource, &after,
+								       .comment = b->comment },
+					      why)
 			      : f;
 }
 

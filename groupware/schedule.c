@@ -1,192 +1,67 @@
-/* groupware/schedule.c - turns the scheduling messages of a change into queue entries (schedule.h).
- *
- * The mail about a merge follows from the change and its stamp alone, and so does its queue id.  So nodes that write
- * back the same merge write the same entry. */
 #include "groupware/schedule.h"
 
 #include "groupware/edit.h"
+#include "groupware/memory.h"
+#include "groupware/refresh.h"
+#include "groupware/schedule_mail.h"
 #include "ical/fields.h"
-#include "lib/base/domain.h"
 #include "lib/base/log.h"
-#include "mailbox/table.h"
-#include "mailbox/users/full_name.h"
+#include "mailbox/users/colleagues.h"
 #include "mailbox/users/groups.h"
-#include "mailbox/users/passed_on.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/users/shared_mailbox.h"
-#include "mailbox/users/suspension.h"
-#include "queue/entry.h"
-#include "queue/notice_header.h"
 
 #include "lib/base/banned.h"
 
-#define SHOWN_MAX 100u /* bytes of an address in an error */
+/* The party. ------------------------------------------------------------------------------------------------------- */
+
+static bool is_address_of(const struct groupware_account *a, struct view address, struct view user)
+{
+	struct arena arena;
+	bool is;
+
+	arena_init(&arena);
+	is = address.len > 0 && directory_is_address_of(a->directory, ical_unescape_address(address, &arena), user);
+	arena_finish(&arena);
+	return is;
+}
 
 static bool is_owners(void *account, struct view address)
 {
 	const struct groupware_account *a = account;
 
-	return address.len > 0 && directory_is_address_of(a->directory, address, a->owner);
+	return is_address_of(a, address, a->owner);
+}
+
+/* A closed group that does not admit the owner does not show its members either. */
+static struct itip_colleague look_up(void *account, struct view address, struct arena *arena)
+{
+	const struct groupware_account *a = account;
+	const struct colleague_viewer viewer = { a->owner };
+	struct itip_colleague found = { 0 };
+	struct directory_targets targets;
+	struct colleague c;
+
+	if (directory_resolve(a->directory, address, arena, &targets, NULL) != FAIL_NONE || targets.n == 0)
+		return found;
+	if (!directory_is_group(a->directory, address))
+		return (struct itip_colleague){ .is_user = true,
+						.is_room = directory_is_room(a->directory, targets.at->user) };
+	directory_restrict_targets(a->directory, address, false, &(struct group_poster){ a->owner }, arena, &targets);
+	found.members = arena_alloc(arena, (targets.n + 1) * sizeof(found.members[0]));
+	found.has_others = targets.closed != NULL;
+	for (const struct directory_target *t = targets.at; t < targets.at + targets.n; t++)
+		if (t->user.len > 0 && colleague_find(a->directory, &viewer, t->user, &c))
+			found.members[found.n_members++] = (struct itip_member){ c.address, c.full_name };
+		else
+			found.has_others = true;
+	return found;
 }
 
 struct itip_party schedule_party(struct groupware_account *a)
 {
-	return (struct itip_party){ is_owners, a, .is_room = directory_is_room(a->directory, a->owner) };
-}
-
-/* One mail. -------------------------------------------------------------------------------------------------------- */
-
-/* iCloud's organizers have local parts that are longer than ours may be. */
-static bool is_mailable(struct view address)
-{
-	struct view domain = address;
-	const struct view local = view_cut(&domain, '@');
-
-	for (size_t i = 0; i < local.len; i++)
-		if (local.at[i] <= ' ' || local.at[i] == 0x7f || strchr("\"(),:;<>[\\]", local.at[i]))
-			return false;
-	return local.len > 0 && address.len <= SMTP_PATH_MAX - 2 && view_is_utf8(local) && domain_is_valid(domain);
-}
-
-/* An imported event may have a malformed address, and must not become impossible to delete. */
-static enum fail check_addresses(struct itip_message *m, bool skips_malformed, struct failure *why)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < m->n_to; i++)
-		if (is_mailable(m->to[i]))
-			m->to[n++] = m->to[i];
-		else if (!skips_malformed && m->kind != ITIP_CANCELLATION)
-			return fail_with(why, FAIL_REFUSED, "the %s %.*s has no valid mail address",
-					 m->kind == ITIP_REPLY ? "organizer" : "attendee",
-					 VIEW_FMT(view_head(m->to[i], SHOWN_MAX)));
-	m->n_to = n;
-	if (n > 0 && !is_mailable(m->from))
-		return fail_with(why, FAIL_REFUSED, "%.*s is no valid sender address",
-				 VIEW_FMT(view_head(m->from, SHOWN_MAX)));
-	return FAIL_NONE;
-}
-
-/* Returns since when the version names the address, in Unix time; INT64_MAX if it does not. */
-static int64_t named_since(const struct version *v, struct view address, struct arena *arena)
-{
-	const struct ical_fields all = ical_fields_of(v->resource.root, arena);
-	int64_t since = INT64_MAX;
-
-	for (const struct ical_field *f = all.at; f < all.at + all.n; f++) {
-		const struct ical_line *l = f->pieces->line;
-		const bool names =
-			l ? ical_is_any(l->name, "ORGANIZER ATTENDEE") && view_equal_nocase(ical_address(l), address)
-			  : f->kind == FIELD_EXCEPTION && itip_find_attendee(f->pieces->component, address);
-		const uint64_t key =
-			f->key + (f->kind == FIELD_ATTENDEE); /* FIELD_INVITED, which answers do not change */
-		const int64_t time = version_stamp_time(version_field_stamp(v, key));
-
-		if (names && time < since)
-			since = time;
-	}
-	return since;
-}
-
-/* True if the meeting means a renamed or removed user by an address that leads to somebody else now. */
-static bool means_predecessor(const struct directory *d, const struct version *v, struct view address,
-			      struct arena *arena)
-{
-	const int64_t passed_on_s = address_passed_on_at(d, address, arena);
-
-	return passed_on_s > 0 && named_since(v, address, arena) < passed_on_s;
-}
-
-static void skip_successors(struct groupware_account *a, const struct version *before, struct itip_message *m,
-			    struct arena *arena)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < m->n_to; i++)
-		if (before && means_predecessor(a->directory, before, m->to[i], arena))
-			log_say(LOG_WARN, "invitation-withheld", "user", arena_str(arena, a->owner), "to",
-				arena_str(arena, m->to[i]), "meaning",
-				"the meeting means the user who had this address before", NULL);
-		else
-			m->to[n++] = m->to[i];
-	m->n_to = n;
-}
-
-static struct guid seed_of(const struct itip_message *m, uint64_t stamp, struct view body)
-{
-	struct guid seed;
-	struct buf all;
-
-	buf_init(&all, SIZE_MAX);
-	buf_printf(&all, "%llx %.*s\n", (unsigned long long)stamp, VIEW_FMT(m->from));
-	for (size_t i = 0; i < m->n_to; i++)
-		buf_printf(&all, "%.*s\n", VIEW_FMT(m->to[i]));
-	buf_put(&all, body);
-	seed = guid_of_text(buf_view(&all));
-	buf_finish(&all);
-	return seed;
-}
-
-/* Fills in the text and the id. */
-static void write_mail(struct groupware_account *a, const struct itip_message *m, uint64_t stamp, struct arena *arena,
-		       struct prepared_mail *mail)
-{
-	struct notice_header header = {
-		.from = m->from,
-		.from_phrase = directory_full_name(a->directory, a->owner),
-		.to = m->to[0],
-		.also_to = m->to + 1,
-		.n_also_to = m->n_to - 1,
-		.date_s = mail->is_from_any_node ? version_stamp_time(stamp) : clock_unix_s(a->host->clock),
-		.domain = view_from(m->from, view_find(m->from, 0, '@') + 1),
-		.origin = m->kind == ITIP_REPLY && a->user.len == 0 ? NOTICE_REPLIED : NOTICE_MANUAL,
-		.content_type = VIEW(ITIP_MAIL_TYPE),
-	};
-	struct buf body, text;
-
-	buf_init(&body, SIZE_MAX);
-	buf_init(&text, SIZE_MAX);
-	header.subject = itip_put_mail(m, arena, &body);
-	header.id = seed_of(m, stamp, buf_view(&body));
-	guid_put(&text, &header.id);
-	mail->id = arena_copy(arena, buf_view(&text));
-	buf_clear(&text);
-	if (a->is_guest && !mail->is_from_any_node) /* who may change the calendar, but not pass for its owner */
-		buf_printf(&text, "Sender: <%.*s>\r\n", VIEW_FMT(directory_address(a->directory, a->user)));
-	notice_header_put(&header, &text);
-	buf_put(&text, buf_view(&body));
-	mail->text = arena_copy(arena, buf_view(&text));
-	buf_finish(&text);
-	buf_finish(&body);
-}
-
-static enum fail check_owner(const struct groupware_account *a, struct failure *why)
-{
-	struct directory_user owner;
-
-	if (!a->host->prepare_mail)
-		return fail_with(why, FAIL_LATER, "invitations can be sent only while the node is running");
-	if (directory_user(a->directory, a->owner, &owner) && user_is_suspended(owner.record))
-		return fail_with(why, FAIL_REFUSED, "%.*s is suspended, and cannot send invitations or replies",
-				 VIEW_FMT(owner.address));
-	return FAIL_NONE;
-}
-
-static enum fail add_mail(struct groupware_account *a, const struct schedule_change *change,
-			  const struct itip_message *m, struct op *op, struct arena *arena, struct failure *why)
-{
-	struct prepared_mail mail = {
-		a->owner, m->from, m->to, m->n_to, .is_from_any_node = change->is_merged, .op = op
-	};
-	struct record *queued = NULL;
-	enum fail f = check_owner(a, why);
-
-	if (f != FAIL_NONE)
-		return f;
-	write_mail(a, m, change->stamp, arena, &mail);
-	f = home_read_record(a->home, a->source, view_str(queue_table_of(mail.id).s), mail.id, &queued, why);
-	record_unref(&queued);
-	return f == FAIL_NOTFOUND ? a->host->prepare_mail(a->host, &mail, why) : f;
+	return (struct itip_party){ is_owners, a, directory_address(a->directory, a->owner), look_up,
+				    directory_is_room(a->directory, a->owner) };
 }
 
 /* The same meeting in another calendar. ---------------------------------------------------------------------------- */
@@ -198,21 +73,20 @@ struct twin {
 };
 
 /* Searches all calendars but restored ones, and that named `except`. */
-static enum fail find_twin(struct groupware_account *a, struct view except, struct ical_component *meeting,
+static enum fail find_twin(struct groupware_account *a, struct view except, const struct ical_resource *meeting,
 			   struct arena *arena, struct twin *out, struct failure *why)
 {
-	const struct ical_component *main = ical_main(meeting);
 	struct collection *other = NULL;
 	enum fail f;
 
 	*out = (struct twin){ 0 };
-	if (!ical_find(main, "ORGANIZER"))
+	if (itip_organizer(meeting->root).len == 0)
 		return FAIL_NONE;
 	f = collection_list(a, &other, why);
 	for (; f == FAIL_NONE && other; other = other->next) {
 		if (!other->is_calendar || view_equal(other->name, except) || !collection_has_originals(other->name))
 			continue;
-		f = resource_find_uid(other, view_trim(ical_value(main, "UID")), &out->resource, why);
+		f = resource_find_uid(other, meeting->uid, &out->resource, why);
 		if (f == FAIL_NONE && !out->resource.is_redacted) {
 			out->calendar = other;
 			return resource_read(other, &out->resource, arena, &out->version, why);
@@ -230,7 +104,7 @@ static bool is_unanswered(const struct ical_component *meeting, const struct iti
 	return true;
 }
 
-void schedule_remove_delivered(struct collection *c, struct ical_component *stored, struct arena *arena)
+void schedule_remove_delivered(struct collection *c, const struct ical_resource *stored, struct arena *arena)
 {
 	const struct itip_party party = schedule_party(c->account);
 	struct failure why;
@@ -240,7 +114,7 @@ void schedule_remove_delivered(struct collection *c, struct ical_component *stor
 	if (c->account->is_guest)
 		return;
 	f = find_twin(c->account, c->name, stored, arena, &twin, &why);
-	if (f == FAIL_NONE && twin.calendar && twin.version.heard.n > 0 &&
+	if (f == FAIL_NONE && twin.calendar && itip_was_delivered(&twin.version) &&
 	    is_unanswered(twin.version.resource.root, &party))
 		f = edit_resource(twin.calendar,
 				  &(struct resource_edit){ twin.resource.name, &twin.resource, .is_silent = true },
@@ -252,15 +126,14 @@ void schedule_remove_delivered(struct collection *c, struct ical_component *stor
 
 /* A meeting in somebody else's calendar. --------------------------------------------------------------------------- */
 
-static bool is_organized_by(const struct groupware_account *a, struct ical_component *meeting, struct view user)
+static bool is_organized_by(const struct groupware_account *a, const struct ical_component *meeting, struct view user)
 {
-	const struct view organizer = meeting ? ical_address(ical_find(ical_main(meeting), "ORGANIZER")) : VIEW_NONE;
-
-	return organizer.len > 0 && directory_is_address_of(a->directory, organizer, user);
+	return is_address_of(a, itip_organizer(meeting), user);
 }
 
 /* An account that cannot be read here counts as not having it. */
-static bool is_in_own_calendar(const struct groupware_account *a, struct ical_component *meeting, struct arena *arena)
+static bool is_in_own_calendar(const struct groupware_account *a, const struct ical_resource *meeting,
+			       struct arena *arena)
 {
 	struct groupware_account *own = NULL;
 	struct failure why;
@@ -273,88 +146,218 @@ static bool is_in_own_calendar(const struct groupware_account *a, struct ical_co
 	return is;
 }
 
-/* Clients name their own user as the organizer, also in a team's calendar.  But replies reach only the organizer's
- * account, and only the owner's meetings can be changed by all who share the calendar.  Returns a copy of a new meeting
- * that is the owner's; or NULL. */
-static struct ical_component *hand_to_owner(struct groupware_account *a, const struct itip_change *plan,
-					    struct arena *arena)
+static bool has_other_guests(const struct groupware_account *a, const struct ical_component *meeting)
 {
-	struct ical_component *copy;
-	struct view organizer;
+	ICAL_EACH_INSTANCE(c, meeting)
+		ICAL_EACH_NAMED(l, c, "ATTENDEE")
+			if (!is_address_of(a, ical_address(l), a->user))
+				return true;
+	return false;
+}
+
+/* (M6) Clients name their own user as the organizer, also in a team's calendar.  But replies reach only the organizer's
+ * account, and only the owner's meetings can be changed by all who share the calendar.  A meeting of which nobody has
+ * to be told keeps its organizer. */
+static bool is_for_owner(struct groupware_account *a, const struct schedule_change *change,
+			 const struct itip_change *plan, struct arena *arena)
+{
+	if (change->is_from_any_node || plan->is_silent || a->user.len == 0 || view_equal(a->user, a->owner) ||
+	    !is_organized_by(a, plan->after, a->user))
+		return false;
+	if (is_organized_by(a, plan->before, a->owner))
+		return true;
+	if (is_organized_by(a, plan->before, a->user) && has_other_guests(a, plan->before))
+		return false;
+	return has_other_guests(a, plan->after) && itip_is_to_come(plan->after, plan->now, arena) &&
+	       !is_in_own_calendar(a, change->after, arena);
+}
+
+static void hand_to_owner(struct itip_change *plan, struct arena *arena)
+{
 	struct buf uri;
 
-	if (plan->is_merged || a->user.len == 0 || view_equal(a->user, a->owner) ||
-	    !is_organized_by(a, plan->after, a->user) || is_organized_by(a, plan->before, a->user) ||
-	    itip_find_own(ical_main(plan->after), &plan->party) ||
-	    (!plan->before && is_in_own_calendar(a, plan->after, arena)))
-		return NULL;
 	buf_init(&uri, SIZE_MAX);
-	buf_printf(&uri, "mailto:%.*s", VIEW_FMT(directory_address(a->directory, a->owner)));
-	organizer = arena_copy(arena, buf_view(&uri));
-	buf_finish(&uri);
-	copy = ical_copy(plan->after, arena);
-	ICAL_EACH_INSTANCE(c, copy) {
+	buf_printf(&uri, "mailto:%.*s", VIEW_FMT(plan->party.address));
+	ICAL_EACH_INSTANCE(c, plan->after) {
 		const struct view user = ical_value(c, "ORGANIZER");
+		struct ical_line *owner = itip_find_own(c, &plan->party);
 
-		ical_set_param(ical_set(c, "ORGANIZER", organizer, arena), "SENT-BY", user, arena);
+		ical_set_param(ical_set(c, "ORGANIZER", arena_copy(arena, buf_view(&uri)), arena), "SENT-BY", user,
+			       arena);
+		if (owner && ical_is(itip_answer(owner), "NEEDS-ACTION"))
+			ical_set_param(owner, "PARTSTAT", VIEW("ACCEPTED"), arena);
 	}
-	return copy;
+	buf_finish(&uri);
 }
 
 /* A change. -------------------------------------------------------------------------------------------------------- */
 
-/* Clients move a meeting to another calendar by storing it there, and then deleting it.  Neither step is news. */
-static enum fail plan_messages(struct collection *c, struct itip_change *plan, struct arena *arena, struct failure *why)
+static bool has_alarm(const struct ical_component *instance)
 {
-	struct twin twin = { 0 };
-	enum fail f = FAIL_NONE;
-
-	if (!plan->is_merged && !plan->before != !plan->after)
-		f = find_twin(c->account, c->name, plan->before ? plan->before : plan->after, arena, &twin, why);
-	if (f != FAIL_NONE || (twin.calendar && !plan->after))
-		return f;
-	if (twin.calendar)
-		plan->before = twin.version.resource.root;
-	return itip_plan(plan, arena, why);
+	ICAL_EACH_CHILD(c, instance)
+		if (ical_is(c->name, "VALARM"))
+			return true;
+	return false;
 }
 
-/* A meeting of which nobody has to be told keeps its organizer. */
-static enum fail plan_for_owner(struct collection *c, struct itip_change *plan, struct arena *arena,
-				struct failure *why)
+static enum fail add_default_alarm(struct collection *c, struct itip_change *plan, struct arena *arena,
+				   struct failure *why)
 {
-	struct itip_change owners = *plan;
-	enum fail f;
+	const struct ical_component *main = ical_main(plan->after);
+	struct ical_component *alarm = NULL;
+	struct ical_time start;
+	enum fail f = FAIL_NONE;
 
-	owners.after = hand_to_owner(c->account, plan, arena);
-	if (!owners.after)
-		return plan_messages(c, plan, arena, why);
-	f = plan_messages(c, &owners, arena, why);
-	owners.is_edited = true;
-	if (owners.messages || is_organized_by(c->account, plan->before, c->account->owner))
-		*plan = owners;
+	if (!plan->party.is_room && !has_alarm(main) && ical_is(main->name, "VEVENT") && ical_start_of(main, &start))
+		f = collection_default_alarm(c, start.is_date, arena, &alarm, why);
+	ICAL_EACH_INSTANCE(instance, plan->after)
+		if (alarm && !has_alarm(instance))
+			ical_add_child(instance, ical_copy(alarm, arena));
+	plan->outcome.is_edited |= alarm != NULL;
 	return f;
 }
 
-enum fail schedule_add_messages(struct collection *c, struct schedule_change *change, struct op *op,
-				struct arena *arena, struct failure *why)
+static enum fail plan_change(struct collection *c, struct schedule_change *change, struct itip_change *plan,
+			     struct arena *arena, struct failure *why)
+{
+	struct ical_resource about = change->after ? *change->after : change->before->resource;
+	const bool is_handed_over = is_for_owner(c->account, change, plan, arena);
+	enum fail f;
+
+	if (is_handed_over)
+		hand_to_owner(plan, arena);
+	about.root = plan->after ? plan->after : about.root;
+	f = memory_read(c->account, &about, arena, &plan->memory, why);
+	if (f == FAIL_NONE)
+		f = itip_plan(plan, arena, why);
+	if (f == FAIL_NONE && plan->outcome.is_accepted)
+		f = add_default_alarm(c, plan, arena, why);
+	plan->outcome.is_edited |= is_handed_over;
+	change->heard = version_map_unite(plan->heard, plan->memory, arena);
+	return f;
+}
+
+/* True also for an event that is no meeting, if only an alarm was dismissed. */
+static bool is_minor(const struct itip_change *plan, struct arena *arena)
+{
+	struct ical_fields was, is;
+
+	if (!plan->before || !plan->after || itip_organizer(plan->after).len > 0)
+		return plan->before && plan->outcome.is_minor;
+	was = ical_fields_of(plan->before, arena);
+	is = ical_fields_of(plan->after, arena);
+	return ical_fields_are_equal(&was, &is);
+}
+
+static enum fail carry_out(struct collection *c, struct schedule_change *change, struct itip_change *plan,
+			   struct op *op, struct arena *arena, struct failure *why)
+{
+	struct mailing mail = { c->account, change->base, plan->after, change->stamp, change->is_from_any_node,
+				op,         arena };
+	struct ical_resource *edited;
+	const enum fail f = schedule_add_mail(&mail, &plan->outcome, why);
+
+	change->unsent = mail.unsent;
+	if (f != FAIL_NONE || (!change->after && change->is_in_bulk && !plan->outcome.messages))
+		return f;
+	if (!change->after)
+		return memory_add_removal(c, change->before, change->stamp, change->heard, op, arena, why);
+	if (plan->outcome.needs_refresh)
+		refresh_note_due(c->account, plan->after, change->stamp, op);
+	change->is_minor = is_minor(plan, arena);
+	change->is_edited = plan->outcome.is_edited || mail.unsent.len > 0;
+	if (!change->is_edited)
+		return FAIL_NONE;
+	change->after = edited = arena_alloc(arena, sizeof(*edited));
+	return ical_resource_parse(ical_write(plan->after, arena), arena, edited, why);
+}
+
+/* Clients move a meeting to another calendar by storing it there, and then deleting it.  Neither step is news. */
+enum fail schedule_change(struct collection *c, struct schedule_change *change, struct op *op, struct arena *arena,
+			  struct failure *why)
+{
+	struct itip_change plan = { .after = change->after ? ical_copy(change->after->root, arena) : NULL,
+				    .party = schedule_party(c->account),
+				    .time = version_stamp_time(change->stamp),
+				    .now = clock_unix_s(c->account->host->clock),
+				    .is_stale = change->is_stale,
+				    .is_silent = change->is_silent,
+				    .comment = change->comment };
+	struct twin *twin = arena_alloc(arena, sizeof(*twin));
+	enum fail f = FAIL_NONE;
+
+	if (!change->after || (!change->base && !change->is_silent))
+		f = find_twin(c->account, c->name, change->after ? change->after : &change->before->resource, arena,
+			      twin, why);
+	if (f != FAIL_NONE)
+		return f;
+	if (twin->calendar && !change->after)
+		return memory_add_removal(c, change->before, change->stamp, (struct version_map){ 0 }, op, arena, why);
+	if (twin->calendar) {
+		change->before = change->base = &twin->version;
+		change->stamp = version_next_stamp(change->base, plan.time, change->stamp);
+	}
+	plan.before = change->before ? change->before->resource.root : NULL;
+	plan.heard = change->base ? change->base->heard : plan.heard;
+	f = plan_change(c, change, &plan, arena, why);
+	return f == FAIL_NONE ? carry_out(c, change, &plan, op, arena, why) : f;
+}
+
+/* A refusal would last, so it does not hold up the merge. */
+enum fail schedule_merge(struct collection *c, struct itip_merging *m, struct op *op, struct arena *arena,
+			 struct failure *why)
+{
+	struct mailing mail = { c->account, &m->merge.result, .is_from_any_node = true, .op = op, .arena = arena };
+	enum fail f;
+
+	m->party = schedule_party(c->account);
+	m->now = clock_unix_s(c->account->host->clock);
+	f = itip_merge(m, arena, why);
+	if (f != FAIL_NONE || !op || collection_is_subscription(c->name))
+		return f;
+	mail.stamp = version_newest_stamp(&m->merge.result);
+	f = schedule_add_mail(&mail, &m->outcome, why);
+	if (f == FAIL_NONE && mail.unsent.len > 0) {
+		(void)view_cut(&mail.unsent, '\n');
+		log_say(LOG_WARN, "merged-event-unsent", "user", arena_str(arena, c->account->owner), "mailbox",
+			arena_str(arena, c->name), "why", arena_str(arena, view_trim(view_cut(&mail.unsent, '\r'))),
+			NULL);
+	}
+	if (m->outcome.needs_refresh)
+		refresh_note_due(c->account, m->merge.result.resource.root, mail.stamp, op);
+	return f;
+}
+
+/* Counting. -------------------------------------------------------------------------------------------------------- */
+
+static enum fail count_in_calendar(struct collection *c, size_t *n, struct failure *why)
 {
 	struct groupware_account *a = c->account;
-	struct itip_change plan = { change->before ? change->before->resource.root : NULL,
-				    change->after,
-				    schedule_party(a),
-				    .time = version_stamp_time(change->stamp),
-				    .now = clock_unix_s(a->host->clock),
-				    .is_merged = change->is_merged,
-				    .only_cancels = change->only_cancels };
-	enum fail f = collection_is_subscription(c->name) ? FAIL_NONE : plan_for_owner(c, &plan, arena, why);
+	const int64_t now = clock_unix_s(a->host->clock);
+	struct resources coming = { 0 };
+	enum fail f = resource_list(c, &(struct ical_span){ now, ICAL_TIME_MAX }, &coming, why);
+	struct arena arena;
 
-	for (struct itip_message *m = plan.messages; m && f == FAIL_NONE; m = m->next) {
-		skip_successors(a, change->before, m, arena);
-		f = check_addresses(m, !change->after || change->is_merged, why);
-		if (f == FAIL_NONE && m->n_to > 0)
-			f = add_mail(a, change, m, op, arena, why);
+	arena_init(&arena);
+	for (size_t i = 0; i < coming.n && f == FAIL_NONE; i++) {
+		struct version v;
+
+		f = resource_read(c, &coming.at[i], &arena, &v, why);
+		*n += f == FAIL_NONE && is_organized_by(a, v.resource.root, a->owner) &&
+		      has_other_guests(a, v.resource.root) && !itip_is_cancelled(ical_main(v.resource.root)) &&
+		      itip_is_to_come(v.resource.root, now, &arena);
+		arena_reset(&arena);
 	}
-	change->after = plan.after;
-	change->is_edited = plan.is_edited;
+	arena_finish(&arena);
+	return f;
+}
+
+enum fail schedule_count_meetings(struct groupware_account *a, size_t *out, struct failure *why)
+{
+	struct collection *c = NULL;
+	enum fail f = collection_list(a, &c, why);
+
+	for (*out = 0; f == FAIL_NONE && c && c->is_calendar; c = c->next)
+		f = collection_has_originals(c->name) ? count_in_calendar(c, out, why) : FAIL_NONE;
 	return f;
 }

@@ -1,4 +1,4 @@
-/* groupware/schedule.h - sends the scheduling messages that a change of a calendar calls for (RFC 6638 3.2). */
+/* groupware/schedule.h - does what a change of a calendar calls for in scheduling (RFC 6638 3.2).  Calls block. */
 #ifndef GROUPWARE_SCHEDULE_H
 #define GROUPWARE_SCHEDULE_H
 
@@ -9,20 +9,36 @@
 struct itip_party schedule_party(struct groupware_account *a);
 
 struct schedule_change {
-	const struct version *before; /* may be NULL */
-	struct ical_component *after; /* may be NULL; it may be edited or replaced */
-	uint64_t stamp;               /* of the change */
-	bool is_merged, only_cancels; /* as in struct itip_change; every node writes the same mail for a merge */
-	bool is_edited;               /* the result */
+	const struct version *before;      /* may be NULL */
+	const struct version *base;        /* whose stamps the new version continues; it may become a twin's */
+	const struct ical_resource *after; /* NULL: it is deleted.  It may be replaced */
+	uint64_t stamp;                    /* of the change */
+	bool is_silent, is_stale;          /* as in struct itip_change */
+	struct view comment;
+	bool is_from_any_node; /* other nodes may make the same change, and then write the same mail */
+	bool is_in_bulk;       /* a deletion is remembered only if somebody is told */
+
+	/* The results. */
+	struct version_map heard;
+	bool is_edited, is_minor;
+	struct view unsent; /* who was not reached and why, for schedule_report_unsent; empty: all were */
 };
 
-/* Adds the queue entries of the messages to `op`, an OP_REPLACE for the calendar (op_add_record).  FAIL_REFUSED or
- * FAIL_LATER: the user may not send them, or not now. */
-enum fail schedule_add_messages(struct collection *c, struct schedule_change *change, struct op *op,
-				struct arena *arena, struct failure *why);
+/* Adds the queue entries of the messages, and other records, to `op`, an OP_REPLACE for the calendar.  A guest who
+ * cannot be mailed is no failure (M7).  FAIL_LATER: mail cannot be sent now. */
+enum fail schedule_change(struct collection *c, struct schedule_change *change, struct op *op, struct arena *arena,
+			  struct failure *why);
+/* The same for itip_merge, for which it fills in the party and the time.  Without `op`, nothing is sent. */
+enum fail schedule_merge(struct collection *c, struct itip_merging *m, struct op *op, struct arena *arena,
+			 struct failure *why);
+/* Tells the user by mail, once the change is stored.  A failure is logged. */
+void schedule_report_unsent(struct groupware_account *a, struct view unsent);
+
 /* After a client has stored a new meeting in `c`: removes the copy that was delivered to another calendar, unless the
  * user has answered there.  A failure is logged. */
-void schedule_remove_delivered(struct collection *c, struct ical_component *stored, struct arena *arena);
+void schedule_remove_delivered(struct collection *c, const struct ical_resource *stored, struct arena *arena);
+/* Counts the meetings with guests that the account's owner organizes, and that are not over. */
+enum fail schedule_count_meetings(struct groupware_account *a, size_t *out, struct failure *why);
 
 /* A mail for node_host.prepare_mail.  FAIL_REFUSED: a limit, or a content filter.  FAIL_LATER. */
 struct prepared_mail {

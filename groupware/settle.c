@@ -4,6 +4,7 @@
 
 #include "groupware/account.h"
 #include "groupware/conflict_notice.h"
+#include "groupware/recall.h"
 #include "groupware/schedule.h"
 #include "groupware/stored.h"
 #include "lib/base/log.h"
@@ -12,7 +13,7 @@
 
 #define BATCH_MAX       500u       /* resources in one commit; ours */
 #define BATCH_BYTES_MAX (8u << 20) /* ours */
-#define ROUNDS_MAX      8u         /* ours: merging, renaming, and some that other writers get in the way of */
+#define ROUNDS_MAX      10u /* ours: merging, renaming, recalling, and some that other writers get in the way of */
 
 /* Finding. --------------------------------------------------------------------------------------------------------- */
 
@@ -81,9 +82,11 @@ struct settlement {
 	struct guid seed;
 };
 
-static enum fail read_and_merge(struct collection *c, const struct siblings *s, struct arena *arena,
+/* `op` gets the mail that the merge calls for; it may be NULL. */
+static enum fail read_and_merge(struct collection *c, const struct siblings *s, struct op *op, struct arena *arena,
 				struct settlement *out, struct failure *why)
 {
+	struct itip_merging events = { .n = s->n };
 	struct guid *guids = arena_alloc(arena, s->n * sizeof(guids[0]));
 	enum fail f = FAIL_NONE;
 
@@ -94,9 +97,14 @@ static enum fail read_and_merge(struct collection *c, const struct siblings *s, 
 	}
 	if (f != FAIL_NONE)
 		return f;
-	version_merge(out->versions, s->n, arena, &out->merge);
 	out->seed = guid_of_text(view_of(guids, s->n * sizeof(guids[0])));
-	return FAIL_NONE;
+	events.versions = out->versions;
+	if (c->is_calendar)
+		f = schedule_merge(c, &events, op, arena, why);
+	else
+		version_merge(out->versions, s->n, arena, &events.merge);
+	out->merge = events.merge;
+	return f;
 }
 
 enum fail siblings_merge(struct collection *c, const struct siblings *s, struct arena *arena, struct version *out,
@@ -107,7 +115,7 @@ enum fail siblings_merge(struct collection *c, const struct siblings *s, struct 
 
 	if (s->n == 1)
 		return stored_read(c, s->at, arena, out, why);
-	f = read_and_merge(c, s, arena, &t, why);
+	f = read_and_merge(c, s, NULL, arena, &t, why);
 	if (f == FAIL_NONE)
 		*out = t.merge.result;
 	return f;
@@ -122,56 +130,15 @@ static void rename_result(struct version *v, struct arena *arena)
 	v->name = arena_copy(arena, view_str(name));
 }
 
-static void log_failure(const struct collection *c, const char *event, const struct failure *why)
+static void log_failure(const struct collection *c, const struct failure *why)
 {
 	struct log_line l;
 
-	log_begin(&l, LOG_WARN, event);
+	log_begin(&l, LOG_WARN, "resource-merge-failed");
 	log_view(&l, "user", c->account->owner);
 	log_view(&l, "mailbox", c->name);
 	log_view(&l, "why", view_str(why->text));
 	log_end(&l);
-}
-
-/* True if one version has all that attendees are told, as when the others have only got replies. */
-static bool is_known_to_attendees(const struct settlement *t, size_t n, struct arena *arena)
-{
-	for (size_t i = 0; i < n; i++)
-		if (itip_tells_the_same(t->versions[i].resource.root, t->merge.result.resource.root, arena))
-			return true;
-	return false;
-}
-
-static struct schedule_change change_from(const struct settlement *t, size_t version, struct arena *arena)
-{
-	return (struct schedule_change){ .before = &t->versions[version],
-					 .after = ical_copy(t->merge.result.resource.root, arena),
-					 .stamp = version_derived_stamp(&t->merge.result),
-					 .is_merged = true,
-					 .only_cancels = version > 0 };
-}
-
-/* Each side has told the attendees only of its own change, and may have invited one again whom another has removed.  A
- * refusal would last, so it does not hold up the merge. */
-static enum fail reschedule(struct collection *c, struct settlement *t, size_t n, struct op *op, struct arena *arena,
-			    struct failure *why)
-{
-	struct version *result = &t->merge.result;
-	struct schedule_change change = change_from(t, 0, arena);
-	struct ical_resource edited;
-	enum fail f = schedule_add_messages(c, &change, op, arena, why);
-
-	for (size_t i = 1; i < n && f == FAIL_NONE; i++) {
-		struct schedule_change other = change_from(t, i, arena);
-
-		f = schedule_add_messages(c, &other, op, arena, why);
-	}
-	if (f == FAIL_REFUSED)
-		log_failure(c, "merged-event-unsent", why);
-	if (f == FAIL_NONE && change.is_edited &&
-	    ical_resource_parse(ical_write(change.after, arena), arena, &edited, NULL) == FAIL_NONE)
-		*result = version_edit(result, result->name, &edited, change.stamp, arena);
-	return f == FAIL_REFUSED ? FAIL_NONE : f;
 }
 
 static enum fail add_settlement(struct collection *c, const struct siblings *s, struct op *op, struct arena *arena,
@@ -179,12 +146,10 @@ static enum fail add_settlement(struct collection *c, const struct siblings *s, 
 {
 	struct blob *message;
 	struct settlement t;
-	enum fail f = read_and_merge(c, s, arena, &t, why);
+	enum fail f = read_and_merge(c, s, op, arena, &t, why);
 
 	if (f == FAIL_NONE)
 		f = conflict_notice_send(c, t.versions, s->n, &t.merge, why); /* (S1) */
-	if (f == FAIL_NONE && t.merge.is_mixed && c->is_calendar && !is_known_to_attendees(&t, s->n, arena))
-		f = reschedule(c, &t, s->n, op, arena, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (s->needs_name)
@@ -221,33 +186,48 @@ static enum fail settle_batch(struct collection *c, struct siblings **rest, stru
 }
 
 /* False: another round is of no use. */
-static bool settle_all(struct collection *c, struct siblings *all)
+static bool settle_all(struct collection *c, struct siblings *all, const struct recalled *recalled, bool *is_recalled)
 {
-	enum fail f = FAIL_NONE;
 	struct failure why;
+	enum fail f = recall_apply(c, recalled, &why);
 
+	*is_recalled = f == FAIL_NONE;
 	while (all && f == FAIL_NONE)
 		f = settle_batch(c, &all, &why);
 	if (f == FAIL_NONE || f == FAIL_EXISTS || f == FAIL_CONFLICT)
 		return true;
-	log_failure(c, "resource-merge-failed", &why);
+	log_failure(c, &why);
 	return false;
 }
 
+static void recall_again(struct resource_index *x)
+{
+	x->recalled_table = (struct oid){ 0 };
+	memset(x->recalled, 0, sizeof(x->recalled));
+}
+
+/* The memory is about merged versions, so it comes after the rivals. */
 enum fail settle_and_enter(struct collection *c, struct resource_index **out, struct failure *why)
 {
 	unsigned rounds = c->account->host->send_notice && !c->is_unsettled ? ROUNDS_MAX : 0;
+	bool is_recalled = true;
 	enum fail f;
 
-	while ((f = index_enter(c, out, why)) == FAIL_NONE && (*out)->may_have_rivals) {
-		struct siblings *all = rounds > 0 ? find_unsettled(*out, &c->account->arena) : NULL;
+	while ((f = index_enter(c, out, why)) == FAIL_NONE) {
+		struct resource_index *x = *out;
+		struct siblings *all = rounds > 0 && x->may_have_rivals ? find_unsettled(x, &c->account->arena) : NULL;
+		struct recalled *recalled = NULL;
 
-		if (!all) {
-			(*out)->may_have_rivals = c->is_unsettled = rounds == 0;
+		if (!is_recalled)
+			recall_again(x);
+		if (!all && rounds > 0 && recall_find(c, x, &recalled, NULL) != FAIL_NONE)
+			recall_again(x);
+		x->may_have_rivals &= all || rounds == 0;
+		c->is_unsettled = rounds == 0;
+		if (!all && !recalled)
 			break;
-		}
 		index_leave(c);
-		rounds = settle_all(c, all) ? rounds - 1 : 0;
+		rounds = settle_all(c, all, recalled, &is_recalled) ? rounds - 1 : 0;
 	}
 	return f;
 }

@@ -8,7 +8,8 @@
 
 #include "groupware/index.h"
 
-/* As index_enter, but settles the collection first.  If that fails, it is logged, and the rivals stay. */
+/* As index_enter, but settles the collection first, also with the memory (recall.h).  If that fails, it is logged, and
+ * the rivals stay. */
 enum fail settle_and_enter(struct collection *c, struct resource_index **out, struct failure *why);
 
 /* Versions of one resource. */

@@ -3,6 +3,8 @@
 #include <xxhash.h>
 
 #include "groupware/account.h"
+#include "ical/itip.h"
+#include "ical/ledger.h"
 #include "mailbox/pending.h"
 #include "mailbox/state.h"
 #include "objstore/octets.h"
@@ -113,6 +115,8 @@ struct resource stored_describe(const struct version *v)
 		       (unsigned long long)hash.low64);
 	if (r.kind != ICAL_CONTACT)
 		r.extent = ical_extent(v->resource.root);
+	if (r.kind != ICAL_CONTACT && itip_organizer(v->resource.root).len > 0)
+		r.meeting_stamp = ledger_last_edit(v);
 	return r;
 }
 

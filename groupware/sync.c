@@ -99,7 +99,7 @@ static int by_name(const void *a, const void *b)
 static enum fail touch_deleted(struct collection *c, const struct resource_index *x, const struct message *deleted,
 			       struct touched *t, struct failure *why)
 {
-	const struct index_entry *successor = index_find_name_hash(x, stored_name_hash_of(&deleted->guid));
+	const struct index_entry *successor = index_find_hash(x, BY_NAME, stored_name_hash_of(&deleted->guid));
 	struct source local;
 	struct arena arena;
 	struct version v;

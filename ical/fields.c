@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
+#include "ical/owners.h"
 #include "lib/base/array.h"
+#include "lib/base/percent.h"
+#include "objstore/octets.h"
 
 #include "lib/base/banned.h"
 
@@ -40,8 +43,8 @@ static uint64_t hash_line(const struct ical_line *l)
 	uint64_t seed = ical_hash_nocase(l->name, 0);
 
 	while (ical_next_param(&rest, &name, &value))
-		if (!ical_is(name, "SCHEDULE-STATUS"))
-			seed += ical_is_any(name, "TYPE VALUE PARTSTAT ROLE RSVP CUTYPE")
+		if (!ical_is_any(name, "SCHEDULE-STATUS PARTSTAT RSVP"))
+			seed += ical_is_any(name, "TYPE VALUE ROLE CUTYPE")
 					? ical_hash_nocase(value, ical_hash_nocase(name, 0))
 					: hash_text(value, ical_hash_nocase(name, 0));
 	return hash_text(l->value, seed);
@@ -56,26 +59,69 @@ uint64_t ical_hash_lines(const struct ical_component *c, const char *names)
 	return sum;
 }
 
+uint64_t ical_hash_value(const struct ical_line *l)
+{
+	return ical_is_any(l->name, BOOKKEEPING_NAMES) ? 0 : hash_line(l);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): ICAL_DEPTH_MAX bounds it */
-static uint64_t hash_component(const struct ical_component *c)
+uint64_t ical_hash_component(const struct ical_component *c)
 {
 	uint64_t sum = 0;
 
 	ICAL_EACH_LINE(l, c)
-		sum += ical_is_any(l->name, BOOKKEEPING_NAMES) ? 0 : hash_line(l);
+		sum += ical_hash_value(l);
 	ICAL_EACH_CHILD(child, c)
-		sum += hash_component(child);
+		sum += ical_hash_component(child);
 	return ical_hash_nocase(c->name, sum);
 }
 
+uint64_t ical_hash_numbers(uint64_t a, uint64_t b, uint64_t c, uint64_t d)
+{
+	uint8_t bytes[32];
+
+	put_le64(bytes, a);
+	put_le64(bytes + 8, b);
+	put_le64(bytes + 16, c);
+	put_le64(bytes + 24, d);
+	return XXH3_64bits(bytes, sizeof(bytes));
+}
+
+/* Addresses. ------------------------------------------------------------------------------------------------------- */
+
+/* Programs omit the scheme or repeat it, and write "Ada <ada@example.org>" or a query after the address. */
 struct view ical_address(const struct ical_line *l)
 {
 	const struct view scheme = VIEW("mailto:");
+	struct view address = l ? view_trim(l->value) : VIEW_NONE;
+	size_t at;
 
-	if (!l)
-		return VIEW_NONE;
-	return view_trim(view_starts_nocase(l->value, scheme) ? view_from(l->value, scheme.len)
-							      : ical_param(l, "EMAIL"));
+	if (!view_starts_nocase(address, scheme) &&
+	    (view_find(address, 0, ':') < address.len || view_find(address, 0, '@') == address.len))
+		return l ? view_trim(ical_param(l, "EMAIL")) : VIEW_NONE;
+	while (view_starts_nocase(address, scheme))
+		address = view_trim(view_from(address, scheme.len));
+	at = view_find(address, 0, '<');
+	if (at < view_find(address, 0, '@') && view_find(address, 0, '>') == address.len - 1)
+		address = view_trim(view_sub(address, at + 1, address.len - at - 2));
+	return view_sub(address, 0, view_find(address, view_find(address, 0, '@'), '?'));
+}
+
+struct view ical_unescape_address(struct view address, struct arena *arena)
+{
+	address = ical_text(address, arena);
+	return view_find(address, 0, '%') < address.len ? percent_decode(address, arena) : address;
+}
+
+uint64_t ical_who(struct view address)
+{
+	struct arena arena;
+	uint64_t who;
+
+	arena_init(&arena);
+	who = ical_hash_nocase(ical_unescape_address(address, &arena), 0);
+	arena_finish(&arena);
+	return who;
 }
 
 /* Dividing. -------------------------------------------------------------------------------------------------------- */
@@ -87,11 +133,30 @@ struct dividing {
 	bool is_in_master;
 };
 
-/* `name` and `detail` make the key. */
+static uint64_t make_key(struct view name, struct view detail, bool is_in_master)
+{
+	return ical_hash_nocase(detail, ical_hash_nocase(name, is_in_master));
+}
+
+uint64_t ical_time_key(void)
+{
+	return make_key(VIEW("DTSTART"), VIEW(""), true);
+}
+
+uint64_t ical_exdate_key(struct view value)
+{
+	return make_key(VIEW("EXDATE"), value, true);
+}
+
+uint64_t ical_override_key(const struct ical_component *override)
+{
+	return make_key(override->name, ical_value(override, "RECURRENCE-ID"), false);
+}
+
 static struct ical_field *add_piece(struct dividing *d, enum ical_field_kind kind, struct view name, struct view detail)
 {
 	ARRAY_RESERVE(d->at, d->n, d->capacity, 32);
-	d->at[d->n] = (struct ical_field){ .key = ical_hash_nocase(detail, ical_hash_nocase(name, d->is_in_master)),
+	d->at[d->n] = (struct ical_field){ .key = make_key(name, detail, d->is_in_master),
 					   .kind = kind,
 					   .is_in_master = d->is_in_master,
 					   .position = d->n,
@@ -105,7 +170,7 @@ static void add_line_piece(struct dividing *d, enum ical_field_kind kind, struct
 {
 	struct ical_field *f = add_piece(d, kind, name, detail);
 
-	f->value = hash_line(l);
+	f->value = d->is_in_master && field_class_of(l->name) == FIELDS_TOLD ? field_hash_told(l) : hash_line(l);
 	f->label = l->name;
 	f->pieces->line = l;
 }
@@ -115,7 +180,7 @@ static void add_component_piece(struct dividing *d, enum ical_field_kind kind, s
 {
 	struct ical_field *f = add_piece(d, kind, c->name, detail);
 
-	f->value = hash_component(c);
+	f->value = ical_hash_component(c);
 	f->pieces->component = c;
 }
 
@@ -210,6 +275,21 @@ struct ical_fields ical_fields_of(const struct ical_component *root, struct aren
 		else
 			add_component_piece(&d, FIELD_ORDINARY, VIEW(":"), c);
 	return join_pieces(&d);
+}
+
+static uint64_t hash_fields(const struct ical_fields *all)
+{
+	uint64_t sum = 0;
+
+	for (const struct ical_field *f = all->at; f < all->at + all->n; f++)
+		if (f->kind != FIELD_BOOKKEEPING && f->kind != FIELD_SEQUENCE)
+			sum += ical_hash_numbers(f->key, f->value, 0, 0);
+	return sum;
+}
+
+bool ical_fields_are_equal(const struct ical_fields *a, const struct ical_fields *b)
+{
+	return hash_fields(a) == hash_fields(b);
 }
 
 static int compare_key(const void *key, const void *field)

@@ -1,6 +1,5 @@
 /* ical/itip_mail.c - scheduling messages in mail (itip.h; RFC 6047). */
-#include "ical/fields.h"
-#include "ical/itip.h"
+#include "ical/itip_words.h"
 #include "mime/encode.h"
 #include "mime/parse_task.h"
 #include "mime/scan.h"
@@ -11,72 +10,12 @@
 
 /* Writing. --------------------------------------------------------------------------------------------------------- */
 
-static const char *subject_prefix(const struct itip_message *m)
-{
-	if (m->kind != ITIP_REPLY)
-		return m->kind == ITIP_INVITATION ? "Invitation"
-		       : m->kind == ITIP_UPDATE   ? "Updated invitation"
-						  : "Cancelled";
-	if (ical_is(m->answer, "ACCEPTED"))
-		return "Accepted";
-	return ical_is(m->answer, "DECLINED") ? "Declined" : ical_is(m->answer, "TENTATIVE") ? "Tentative" : "Reply";
-}
-
-/* "2027-01-04 09:00 (Europe/Berlin)" */
-static void put_time(const char *label, const struct ical_component *c, const char *name, struct arena *arena,
-		     struct buf *out)
-{
-	struct ical_time t;
-	const char *digits;
-
-	if (!ical_time_of(c, name, &t))
-		return;
-	t.wall -= t.is_date && strcmp(name, "DTEND") == 0 ? ICAL_DAY_S : 0; /* the last day, not the day after */
-	digits = arena_str(arena, ical_time_write(t, arena));
-	buf_printf(out, "%s: %.4s-%.2s-%.2s", label, digits, digits + 4, digits + 6);
-	if (!t.is_date)
-		buf_printf(out, " %.2s:%.2s", digits + 9, digits + 11);
-	if (t.is_utc || t.zone.len > 0)
-		buf_printf(out, " (%.*s)", VIEW_FMT(t.is_utc ? VIEW("UTC") : t.zone));
-	buf_puts(out, "\r\n");
-}
-
-static void put_text(const char *label, struct view value, struct arena *arena, struct buf *out)
-{
-	struct view rest = ical_text(value, arena);
-
-	buf_puts(out, rest.len > 0 ? label : "");
-	while (rest.len > 0) {
-		buf_put(out, view_cut(&rest, '\n'));
-		buf_puts(out, "\r\n");
-	}
-}
-
-static void put_description(const struct itip_message *m, struct view subject, struct arena *arena, struct buf *out)
-{
-	const struct ical_component *c = ical_main(m->calendar);
-
-	buf_printf(out, "%.*s\r\n\r\n", VIEW_FMT(subject));
-	put_time("Occurrence", c, "RECURRENCE-ID", arena, out);
-	put_time("Start", c, "DTSTART", arena, out);
-	put_time("End", c, "DTEND", arena, out);
-	put_time("Due", c, "DUE", arena, out);
-	buf_puts(out, ical_find(c, "RRULE") ? "It repeats.\r\n" : "");
-	put_text("Location: ", ical_value(c, "LOCATION"), arena, out);
-	put_text("Organizer: ", ical_address(ical_find(c, "ORGANIZER")), arena, out);
-	put_text("\r\n", ical_value(c, "DESCRIPTION"), arena, out);
-}
-
 struct view itip_put_mail(const struct itip_message *m, struct arena *arena, struct buf *out)
 {
-	struct view subject;
 	struct buf text;
 
 	buf_init(&text, SIZE_MAX);
-	buf_printf(&text, "%s: %.*s", subject_prefix(m), VIEW_FMT(ical_title(m->calendar, arena)));
-	subject = arena_copy(arena, buf_view(&text));
-	buf_clear(&text);
-	put_description(m, subject, arena, &text);
+	itip_put_text(m, arena, &text);
 	buf_puts(out, "--" ITIP_BOUNDARY "\r\nContent-Type: text/plain; charset=utf-8\r\n"
 		      "Content-Transfer-Encoding: quoted-printable\r\n\r\n");
 	encode_quoted_printable(buf_view(&text), true, out);
@@ -87,7 +26,7 @@ struct view itip_put_mail(const struct itip_message *m, struct arena *arena, str
 	encode_base64(ical_write(m->calendar, arena), true, out);
 	buf_puts(out, "--" ITIP_BOUNDARY "--\r\n");
 	buf_finish(&text);
-	return subject;
+	return itip_subject(m, arena);
 }
 
 /* Reading. --------------------------------------------------------------------------------------------------------- */
@@ -115,7 +54,7 @@ static const struct entity *find_calendar_part(const struct scan *s)
 /* The node gets only a text that this process has parsed and survived. */
 static void serve_invitation(struct packet_reader *arguments, struct view mail, struct buf *answer)
 {
-	struct ical_resource resource;
+	struct ical_component *calendar;
 	const struct entity *part;
 	struct buf decoded, text;
 	struct arena arena;
@@ -130,7 +69,7 @@ static void serve_invitation(struct packet_reader *arguments, struct view mail, 
 	if (part && mime_decode(view_sub(mail, part->body_at, part->body_len),
 				transfer_encoding(part->kept[KEPT_ENCODING]), &decoded) == FAIL_NONE)
 		text_to_utf8(param_get(&part->type, VIEW("charset")), buf_view(&decoded), &text);
-	if (ical_resource_parse(buf_view(&text), &arena, &resource, NULL) == FAIL_NONE)
+	if (ical_parse(buf_view(&text), &arena, &calendar, NULL) == FAIL_NONE)
 		buf_put(answer, buf_view(&text));
 	scan_finish(&scan);
 	buf_finish(&text);
@@ -147,7 +86,7 @@ static void check_invitation(struct packet_reader *arguments, struct view mail, 
 
 const struct parse_handler parse_handler_invitation = { serve_invitation, check_invitation };
 
-enum fail itip_extract(struct view mail, struct arena *arena, struct ical_resource *out, struct failure *why)
+enum fail itip_extract(struct view mail, struct arena *arena, struct view *out, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 	struct parse_call c;
@@ -159,9 +98,10 @@ enum fail itip_extract(struct view mail, struct arena *arena, struct ical_resour
 		serve_invitation(NULL, mail, &c.answer);
 	if (f != FAIL_NONE && f != FAIL_CORRUPT)
 		f = fail_with(why, FAIL_LATER, "no helper process is available to read the invitation");
-	else if (ical_resource_parse(arena_copy(arena, buf_view(&c.answer)), arena, out, NULL) != FAIL_NONE ||
-		 out->kind == ICAL_CONTACT)
+	else if (f != FAIL_NONE || c.answer.len == 0)
 		f = fail_with(why, FAIL_NOTFOUND, "it has no well-formed scheduling message");
+	else
+		*out = arena_copy(arena, buf_view(&c.answer));
 	parse_call_finish(&c);
 	return f;
 }

@@ -1,473 +1,339 @@
-/* ical/itip_send.c - which scheduling messages a change calls for (itip.h; RFC 6638 3.2). */
-#include <stdlib.h>
+/* ical/itip_send.c - which messages the guests of a meeting get (itip_send.h; RFC 6638 3.2.1).
+ *
+ * A request has all of its recipient's dates and nothing else, so each replaces the ones before it. */
+#include "ical/itip_send.h"
 
 #include "ical/fields.h"
-#include "ical/itip.h"
-#include "ical/occurrences.h"
+#include "ical/itip_people.h"
+#include "ical/owners.h"
 #include "ical/zones.h"
 
 #include "lib/base/banned.h"
 
-#define WHEN_NAMES "DTSTART DTEND DURATION DUE"
-/* Attendees are told when one of these changes. */
-#define SHARED_NAMES                                                                                                   \
-	WHEN_NAMES " RRULE RDATE EXDATE RECURRENCE-ID SEQUENCE STATUS SUMMARY DESCRIPTION LOCATION URL ATTACH CLASS "  \
-		   "CONFERENCE"
-#define REPLY_NAMES    WHEN_NAMES " UID RECURRENCE-ID SEQUENCE SUMMARY ORGANIZER"
-#define PERSONAL_NAMES "X-MOZ-LASTACK X-MOZ-SNOOZE-TIME X-MOZ-GENERATION X-MOZ-SEND-INVITATIONS ACKNOWLEDGED"
+/* Any message. ----------------------------------------------------------------------------------------------------- */
 
-struct ical_line *itip_find_own(const struct ical_component *instance, const struct itip_party *party)
+struct itip_message *itip_add_message(struct itip_outcome *outcome, enum itip_kind kind, struct view from,
+				      struct arena *arena)
 {
-	ICAL_EACH_NAMED(l, instance, "ATTENDEE")
-		if (party->is_own(party->ctx, ical_address(l)))
-			return l;
-	return NULL;
-}
-
-struct ical_line *itip_find_attendee(const struct ical_component *instance, struct view address)
-{
-	ICAL_EACH_NAMED(l, instance, "ATTENDEE")
-		if (view_equal_nocase(ical_address(l), address))
-			return l;
-	return NULL;
-}
-
-bool itip_is_organizer(const struct ical_component *instance, const struct itip_party *party)
-{
-	return party->is_own(party->ctx, ical_address(ical_find(instance, "ORGANIZER")));
-}
-
-struct view itip_answer(const struct ical_line *attendee)
-{
-	const struct view answer = attendee ? ical_param(attendee, "PARTSTAT") : VIEW_NONE;
-
-	return answer.len > 0 ? answer : VIEW("NEEDS-ACTION");
-}
-
-bool itip_is_cancelled(const struct ical_component *instance)
-{
-	return ical_is(view_trim(ical_value(instance, "STATUS")), "CANCELLED");
-}
-
-/* One side of a change. -------------------------------------------------------------------------------------------- */
-
-struct side {
-	struct ical_component *calendar;
-	struct instance {
-		struct ical_component *c;
-		uint64_t key, shared; /* hashes of RECURRENCE-ID's value, 0 for the master; and of SHARED_NAMES */
-		bool is_chosen;       /* for the message at hand */
-	} *at;                        /* sorted by key */
-	size_t n;
-};
-
-static int by_key(const void *a, const void *b)
-{
-	const uint64_t x = ((const struct instance *)a)->key, y = ((const struct instance *)b)->key;
-
-	return (x > y) - (x < y);
-}
-
-static struct side read_side(struct ical_component *calendar, struct arena *arena)
-{
-	struct ical_component **all = calendar ? ical_list_instances(calendar, arena) : NULL;
-	struct side s = { .calendar = calendar };
-
-	while (all && all[s.n])
-		s.n++;
-	s.at = arena_alloc(arena, (s.n + 1) * sizeof(s.at[0]));
-	for (size_t i = 0; all && i < s.n; i++) {
-		const struct view id = ical_value(all[i], "RECURRENCE-ID");
-
-		s.at[i] = (struct instance){ all[i], id.at ? ical_hash_nocase(id, 0) | 1 : 0,
-					     ical_hash_lines(all[i], SHARED_NAMES) };
-	}
-	qsort(s.at, s.n, sizeof(s.at[0]), by_key);
-	return s;
-}
-
-static struct instance *find_instance(const struct side *s, uint64_t key)
-{
-	return bsearch(&(struct instance){ .key = key }, s->at, s->n, sizeof(s->at[0]), by_key);
-}
-
-/* Returns what stood for that occurrence: its override, or else the master. */
-static struct ical_component *find_counterpart(const struct side *s, uint64_t key)
-{
-	const struct instance *found = find_instance(s, key);
-
-	found = found ? found : find_instance(s, 0);
-	return found ? found->c : NULL;
-}
-
-static uint64_t hash_told(const struct side *s)
-{
-	uint64_t hash = 0;
-
-	for (const struct instance *i = s->at; i < s->at + s->n; i++) {
-		hash += i->shared;
-		ICAL_EACH_NAMED(l, i->c, "ATTENDEE")
-			hash += ical_hash_nocase(ical_address(l), i->key);
-	}
-	return hash;
-}
-
-bool itip_tells_the_same(struct ical_component *a, struct ical_component *b, struct arena *arena)
-{
-	const struct side x = read_side(a, arena), y = read_side(b, arena);
-
-	return hash_told(&x) == hash_told(&y);
-}
-
-static bool is_ours_to_tell(const struct ical_line *l)
-{
-	const struct view agent = ical_param(l, "SCHEDULE-AGENT");
-
-	return (!agent.at || ical_is(agent, "SERVER")) && ical_address(l).len > 0;
-}
-
-static bool is_forced(const struct ical_line *l)
-{
-	return l && ical_param(l, "SCHEDULE-FORCE-SEND").at;
-}
-
-/* Messages. -------------------------------------------------------------------------------------------------------- */
-
-struct planning {
-	struct itip_change *change;
-	struct arena *arena;
-	struct side before, after;
-	struct view organizer;
-	uint64_t contents[ITIP_MESSAGES_MAX]; /* a hash for each message, to find it for the next attendee */
-	struct itip_message *messages[ITIP_MESSAGES_MAX];
-	unsigned n_messages;
-	bool is_too_much;
-};
-
-static void clean_instance(const struct planning *p, struct ical_component *c)
-{
-	ICAL_EACH_CHILD(child, c)
-		if (ical_is(child->name, "VALARM"))
-			ical_remove_child(c, child);
-	ical_remove(c, PERSONAL_NAMES);
-	ICAL_EACH_LINE(l, c)
-		if (ical_is_any(l->name, "ORGANIZER ATTENDEE")) {
-			ical_set_param(l, "SCHEDULE-AGENT", VIEW_NONE, p->arena);
-			ical_set_param(l, "SCHEDULE-STATUS", VIEW_NONE, p->arena);
-			ical_set_param(l, "SCHEDULE-FORCE-SEND", VIEW_NONE, p->arena);
-		}
-	(void)ical_set(c, "DTSTAMP", ical_utc_write(p->change->time, p->arena), p->arena);
-}
-
-static struct itip_message *add_message(struct planning *p, enum itip_kind kind, struct view from)
-{
-	struct itip_message *m = arena_alloc(p->arena, sizeof(*m));
+	struct itip_message *m = arena_alloc(arena, sizeof(*m));
+	const char *method = kind == ITIP_REPLY ? "REPLY" : kind == ITIP_CANCELLATION ? "CANCEL" : "REQUEST";
 
 	*m = (struct itip_message){ .kind = kind,
-				    .from = from,
-				    .to = arena_alloc(p->arena, ITIP_ATTENDEES_MAX * sizeof(m->to[0])),
-				    .calendar = ical_create_calendar(p->arena),
-				    .next = p->change->messages };
-	(void)ical_add(m->calendar, "METHOD",
-		       view_str(kind == ITIP_REPLY          ? "REPLY"
-				: kind == ITIP_CANCELLATION ? "CANCEL"
-							    : "REQUEST"),
-		       p->arena);
-	p->change->messages = m;
+				    .from = ical_unescape_address(from, arena),
+				    .to = arena_alloc(arena, ITIP_ATTENDEES_MAX * sizeof(m->to[0])),
+				    .calendar = ical_create_calendar(arena),
+				    .next = outcome->messages };
+	(void)ical_add(m->calendar, "METHOD", view_str(method), arena);
+	outcome->messages = m;
 	return m;
 }
 
-/* The organizer. --------------------------------------------------------------------------------------------------- */
-
-static bool was_moved(const struct side *before, const struct instance *is)
+static void remove_param(struct ical_line *l, const char *name, struct arena *arena)
 {
-	const struct instance *was = find_instance(before, is->key);
-
-	if (was)
-		return ical_hash_lines(was->c, WHEN_NAMES) != ical_hash_lines(is->c, WHEN_NAMES);
-	return is->key != 0 && !view_equal(ical_value(is->c, "DTSTART"), ical_value(is->c, "RECURRENCE-ID"));
+	if (ical_param(l, name).at)
+		ical_set_param(l, name, VIEW_NONE, arena);
 }
 
-/* RFC 6638 3.2.8: answers were given for a time, and RFC 5546 2.1.4: a new time has a new SEQUENCE. */
-static void reschedule(struct planning *p, struct instance *is)
+void itip_add_instance(struct itip_message *m, struct ical_component *instance, uint64_t rank, struct arena *arena)
 {
-	const struct ical_component *was = find_counterpart(&p->before, is->key);
-	const bool is_moved = was && !p->change->is_merged && was_moved(&p->before, is);
+	const struct view organizer = ical_address(ical_find(instance, "ORGANIZER"));
+	const bool is_request = m->kind == ITIP_INVITATION || m->kind == ITIP_UPDATE;
 
-	if (p->change->is_merged || (is_moved && ical_sequence(is->c) <= ical_sequence(was))) {
-		ical_set_sequence(is->c, ical_sequence(is_moved ? was : is->c) + 1, p->arena);
-		is->shared = ical_hash_lines(is->c, SHARED_NAMES);
-		p->change->is_edited = true;
+	fields_replace(instance, FIELDS_PERSONAL, NULL, arena);
+	ICAL_EACH_LINE(l, instance) {
+		if (!ical_is_any(l->name, "ATTENDEE ORGANIZER"))
+			continue;
+		remove_param(l, "SCHEDULE-AGENT", arena);
+		remove_param(l, "SCHEDULE-STATUS", arena);
+		remove_param(l, "SCHEDULE-FORCE-SEND", arena);
+		if (!is_request)
+			remove_param(l, "RSVP", arena);
+		else if (!view_equal_nocase(ical_address(l), organizer) && !ical_param(l, "RSVP").at)
+			ical_set_param(l, "RSVP", VIEW("TRUE"), arena); /* or Outlook and iOS send no reply */
 	}
-	ICAL_EACH_NAMED(l, is->c, "ATTENDEE")
-		if (is_moved && is_ours_to_tell(l) && !ical_is(itip_answer(l), "NEEDS-ACTION") &&
-		    !p->change->party.is_own(p->change->party.ctx, ical_address(l))) {
-			ical_set_param(l, "PARTSTAT", VIEW("NEEDS-ACTION"), p->arena);
-			p->change->is_edited = true;
-		}
+	ical_set_sequence(instance, rank_sequence(rank), arena);
+	(void)ical_set(instance, "DTSTAMP", ical_utc_write(rank_time(rank), arena), arena);
+	ical_add_child(m->calendar, instance);
 }
 
-/* Chooses the instances to which the attendee is invited, and returns a hash of what they may know; 0: there are none.
- */
-static uint64_t choose_invited(struct side *s, struct view attendee)
+void itip_end_message(struct itip_message *m, const struct ical_component *source, struct arena *arena)
 {
-	uint64_t known = 0, omitted = 0;
-
-	for (struct instance *i = s->at; i < s->at + s->n; i++) {
-		i->is_chosen = itip_find_attendee(i->c, attendee) && !itip_is_cancelled(i->c);
-		known += i->is_chosen ? i->shared | 1 : 0;
-		omitted += i->is_chosen ? 0 : i->key;
-	}
-	return known + (s->n > 0 && s->at->key == 0 && s->at->is_chosen ? omitted : 0);
+	ical_add_zones(m->calendar, source, arena);
+	ical_trim_zones(m->calendar, arena);
 }
 
-static void exclude_others(const struct planning *p, const struct side *s, struct ical_component *master)
+uint32_t itip_highest_sequence(const struct ical_component *calendar)
 {
-	for (const struct instance *i = s->at + 1; i < s->at + s->n; i++)
-		if (!i->is_chosen) {
-			struct ical_line *l = ical_add_line(master, ical_find(i->c, "RECURRENCE-ID"), p->arena);
+	uint32_t highest = 0;
+
+	for (struct ical_component *c = calendar ? ical_next_instance(calendar->children) : NULL; c;
+	     c = ical_next_instance(c->next))
+		highest = ical_sequence(c) > highest ? ical_sequence(c) : highest;
+	return highest;
+}
+
+/* What a guest knows. ---------------------------------------------------------------------------------------------- */
+
+static bool is_invited(const struct meeting *m, const struct meeting_date *d, uint64_t who)
+{
+	return meeting_is_on(m, d) && meeting_find_guest(d->part, who);
+}
+
+/* Returns a hash of the guest's dates; 0 if there are none.  It needs meeting_hash_content. */
+static uint64_t hash_view(const struct meeting *m, uint64_t who)
+{
+	uint64_t sum = 0;
+
+	MEETING_EACH(d, m)
+	sum += meeting_has_instance(d) && is_invited(m, d, who) ? d->part->content : 0;
+	return sum;
+}
+
+struct recipient {
+	uint64_t who;
+	struct view address;
+	const struct meeting *before;
+	uint64_t was, is; /* hash_view */
+};
+
+/* The organizer's messages. ---------------------------------------------------------------------------------------- */
+
+static void exclude_others(const struct meeting *m, uint64_t who, struct ical_component *master)
+{
+	for (const struct meeting_date *d = m->series + 1; d < m->end; d++)
+		if (d->parent && d->exdate.len == 0 && meeting_has_instance(d) && !is_invited(m, d, who)) {
+			struct ical_line *l = ical_add_line(master, ical_find(d->part->c, "RECURRENCE-ID"), m->arena);
 
 			l->name = VIEW("EXDATE");
-			ical_set_param(l, "RANGE", VIEW_NONE, p->arena);
+			remove_param(l, "RANGE", m->arena);
 		}
 }
 
-/* While the meeting goes on, a higher SEQUENCE than its own would make the attendee ignore a new invitation. */
-static uint32_t cancelling_sequence(const struct planning *p, const struct instance *was)
+static void write_request(const struct telling *t, const struct recipient *r, uint64_t rank, struct itip_message *m)
 {
-	const struct ical_component *is = find_counterpart(&p->after, was->key);
+	const struct meeting *after = t->after->m;
 
-	if (!is)
-		return ical_sequence(was->c) + 1;
-	return ical_sequence(ical_sequence(is) > ical_sequence(was->c) ? is : was->c);
+	MEETING_EACH(d, after)
+	{
+		struct ical_component *copy;
+
+		if (!meeting_has_instance(d) || !is_invited(after, d, r->who))
+			continue;
+		copy = ical_copy(d->part->c, after->arena);
+		if (d == after->series)
+			exclude_others(after, r->who, copy);
+		answers_put_since(t->after, d, copy);
+		itip_add_instance(m, copy, rank, after->arena);
+	}
+	itip_end_message(m, after->calendar, after->arena);
 }
 
-static void add_chosen(const struct planning *p, const struct side *s, struct itip_message *m)
+/* A group, or an address that this node cannot resolve, may reach somebody who stays invited. */
+static bool may_reach_others(const struct meeting *m, struct view address)
 {
-	for (const struct instance *i = s->at; i < s->at + s->n; i++) {
-		struct ical_component *copy = i->is_chosen ? ical_copy(i->c, p->arena) : NULL;
+	return itip_is_local(m->party, address) && !itip_look_up(m->party, address, m->arena).is_user;
+}
+
+static void name_remaining(const struct meeting *after, int64_t id, struct ical_component *cancelled)
+{
+	const struct meeting_date *d = meeting_find(after, id);
+
+	for (size_t i = 0; meeting_is_on(after, d) && i < d->part->n_guests; i++) {
+		const struct meeting_guest *g = &d->part->guests[i];
+
+		if (g->who != WHO_SELF && itip_is_local(after->party, ical_address(g->line)))
+			(void)ical_add(cancelled, REMAINING_NAME, g->line->value, after->arena);
+	}
+}
+
+static bool is_withdrawn(const struct telling *t, const struct recipient *r, const struct meeting_date *was)
+{
+	return meeting_has_instance(was) && is_invited(r->before, was, r->who) &&
+	       !is_invited(t->after->m, meeting_find(t->after->m, was->id), r->who);
+}
+
+/* The master stands for all dates. */
+static void write_cancellation(const struct telling *t, const struct recipient *r, uint64_t rank,
+			       struct itip_message *m)
+{
+	struct arena *arena = r->before->arena;
+
+	MEETING_EACH(d, r->before)
+	{
+		struct ical_component *copy = is_withdrawn(t, r, d) ? ical_copy(d->part->c, arena) : NULL;
 
 		if (!copy)
 			continue;
-		clean_instance(p, copy);
-		if (m->kind == ITIP_CANCELLATION) {
-			(void)ical_set(copy, "STATUS", VIEW("CANCELLED"), p->arena);
-			ical_set_sequence(copy, cancelling_sequence(p, i), p->arena);
-		} else if (i->key == 0) {
-			exclude_others(p, s, copy);
-		}
-		ical_add_child(m->calendar, copy);
+		(void)ical_set(copy, "STATUS", VIEW("CANCELLED"), arena);
+		ical_remove(copy, TIME_SEQUENCE_NAME);
+		itip_add_instance(m, copy, rank, arena);
+		if (may_reach_others(r->before, r->address))
+			name_remaining(t->after->m, d->id, copy);
+		if (d == r->before->series)
+			break;
 	}
-	ical_add_zones(m->calendar, s->calendar, p->arena);
+	itip_end_message(m, r->before->calendar, arena);
 }
 
-/* Has the chosen instances sent to the attendee. */
-static void send_chosen(struct planning *p, enum itip_kind kind, const struct side *s, struct view attendee)
+/* Returns a hash of all that the message depends on; 0 if it would be empty. */
+static uint64_t hash_message(const struct telling *t, enum itip_kind kind, const struct recipient *r, uint64_t rank)
 {
-	uint64_t content = 0;
+	const struct meeting *m = kind == ITIP_CANCELLATION ? r->before : t->after->m;
+	uint64_t dates = 0;
+
+	MEETING_EACH(d, m)
+	if (kind == ITIP_CANCELLATION ? is_withdrawn(t, r, d) : meeting_has_instance(d) && is_invited(m, d, r->who))
+		dates += ical_hash_numbers((uint64_t)d->id, 0, 0, 0);
+	if (kind == ITIP_CANCELLATION && t->after->m->calendar && may_reach_others(m, r->address))
+		rank = ~rank;
+	return dates ? ical_hash_numbers(kind, dates, r->was, rank) : 0;
+}
+
+static bool has_cancellation(const struct telling *t, struct view address)
+{
+	for (unsigned i = 0; i < t->n_messages; i++)
+		for (size_t k = 0; t->messages[i]->kind == ITIP_CANCELLATION && k < t->messages[i]->n_to; k++)
+			if (view_equal_nocase(t->messages[i]->to[k], address))
+				return true;
+	return false;
+}
+
+static void send_to(struct telling *t, enum itip_kind kind, const struct recipient *r, uint64_t rank)
+{
+	const uint64_t content = hash_message(t, kind, r, rank);
+	struct arena *arena = r->before->arena;
 	unsigned i = 0;
 
-	for (size_t k = 0; k < s->n; k++)
-		content += s->at[k].is_chosen ? (s->at[k].key | 2) * (2 * kind + 1) : 0;
-	while (i < p->n_messages && p->contents[i] != content)
+	while (i < t->n_messages && t->contents[i] != content)
 		i++;
-	p->is_too_much |= content != 0 && i == ITIP_MESSAGES_MAX;
-	if (content == 0 || p->is_too_much)
+	if (content != 0 && i == ITIP_MESSAGES_MAX)
+		t->outcome->refusal =
+			"the guests of its dates differ so much that it would take too many different messages";
+	if (content == 0 || t->outcome->refusal)
 		return;
-	if (i == p->n_messages) {
-		p->contents[p->n_messages++] = content;
-		p->messages[i] = add_message(p, kind, p->organizer);
-		add_chosen(p, s, p->messages[i]);
+	if (i == t->n_messages) {
+		t->contents[t->n_messages++] = content;
+		t->messages[i] = itip_add_message(t->outcome, kind, t->organizer, arena);
+		(kind == ITIP_CANCELLATION ? write_cancellation : write_request)(t, r, rank, t->messages[i]);
+		if (kind == ITIP_UPDATE)
+			itip_describe_changes(t->messages[i], r->before, t->after->m, r->who);
 	}
-	p->messages[i]->to[p->messages[i]->n_to++] = attendee;
+	if (t->messages[i]->n_to < ITIP_ATTENDEES_MAX)
+		t->messages[i]->to[t->messages[i]->n_to++] = ical_unescape_address(r->address, arena);
+	t->highest_rank = rank > t->highest_rank ? rank : t->highest_rank;
 }
 
-static void tell_attendee(struct planning *p, const struct ical_line *line)
+/* Guests. ---------------------------------------------------------------------------------------------------------- */
+
+static struct recipient recipient_of(const struct telling *t, const struct meeting *before, uint64_t who,
+				     struct view address)
 {
-	const struct view attendee = ical_address(line);
-	const uint64_t was = choose_invited(&p->before, attendee), is = choose_invited(&p->after, attendee);
-	const struct instance *master = find_instance(&p->after, 0);
-
-	if (is && p->change->only_cancels)
-		return;
-	if (is && (is != was || p->change->is_merged || is_forced(line)))
-		send_chosen(p, was ? ITIP_UPDATE : ITIP_INVITATION, &p->after, attendee);
-	if (master && master->is_chosen) /* then it has EXDATEs for the rest */
-		return;
-	for (struct instance *i = p->before.at; i < p->before.at + p->before.n; i++) {
-		const struct instance *now = find_instance(&p->after, i->key);
-
-		i->is_chosen &= !now || !now->is_chosen;
-	}
-	if (is && p->before.n > 0 && p->before.at->key == 0 && p->before.at->is_chosen)
-		return; /* the REQUEST for single occurrences cannot replace the series, but cancelling that would end
-			   them */
-	send_chosen(p, ITIP_CANCELLATION, &p->before, attendee);
+	return (struct recipient){ who, address, before, hash_view(before, who), hash_view(t->after->m, who) };
 }
 
-struct attendee_list {
-	const struct ical_line *at[ITIP_ATTENDEES_MAX];
-	uint64_t hashes[ITIP_ATTENDEES_MAX];
+static bool has_only_members(const struct meeting *m, struct view address)
+{
+	const struct itip_colleague known = itip_look_up(m->party, address, m->arena);
+
+	return known.n_members > 0 && !known.has_others;
+}
+
+/* Members get their own mail.  But mail to a group that has outsiders, or that this node does not know, reaches them
+ * too. */
+static bool needs_own_mail(const struct telling *t, const struct recipient *r, const struct ical_line *line)
+{
+	const struct view group = itip_group_of(line);
+	struct recipient whole;
+
+	if (!itip_is_local(r->before->party, group) || t->is_for_local)
+		return !has_only_members(r->before, r->address);
+	whole = recipient_of(t, r->before, ical_who(group), group);
+	return has_only_members(r->before, group) || whole.was != r->was || whole.is != r->is;
+}
+
+static bool is_declining_room(const struct telling *t, const struct meeting_guest *g)
+{
+	const struct meeting *m = t->after->m;
+
+	if (!ical_is_any(ical_param(g->line, "CUTYPE"), "ROOM RESOURCE") &&
+	    !itip_look_up(m->party, ical_address(g->line), m->arena).is_room)
+		return false;
+	MEETING_EACH(d, m)
+	if (meeting_has_instance(d) && is_invited(m, d, g->who) &&
+	    answers_get(t->after, g->who, d) == PARTSTAT_DECLINED)
+		return true;
+	return false;
+}
+
+/* True if the last message could not be sent, for a cause that may have passed. */
+static bool was_not_reached(const struct meeting *before, uint64_t who)
+{
+	const struct meeting_date *first = meeting_next(before, before->series);
+	const struct meeting_guest *g = first ? meeting_find_guest(first->part, who) : NULL;
+
+	return g && view_starts(ical_param(g->line, "SCHEDULE-STATUS"), VIEW("5."));
+}
+
+static void tell_guest(struct telling *t, const struct meeting *before, const struct meeting_guest *g,
+		       enum telling_mode mode)
+{
+	const struct recipient r = recipient_of(t, before, g->who, ical_address(g->line));
+	const struct meeting *after = t->after->m;
+	const bool has_series = is_invited(after, after->series, g->who);
+
+	if (!needs_own_mail(t, &r, g->line) || (mode == TELL_REMOVED && has_cancellation(t, r.address)))
+		return;
+	if (!has_series)
+		send_to(t, ITIP_CANCELLATION, &r, t->rank);
+	if (!r.is || mode == TELL_REMOVED)
+		return;
+	/* Single dates may be what remains of a series that is cancelled, so they come a second later. */
+	if (r.is != r.was || mode == TELL_ALL || itip_is_forced(g->line) || was_not_reached(before, g->who) ||
+	    (t->asks_rooms && is_declining_room(t, g)))
+		send_to(t, r.was ? ITIP_UPDATE : ITIP_INVITATION, &r, t->rank + (!has_series && !t->is_for_local));
+}
+
+void itip_tell(struct telling *t, const struct meeting *before, enum telling_mode mode)
+{
 	size_t n;
-};
+	const struct meeting_guest *all = meeting_list_guests(t->after->m, before, &n);
 
-/* False: there are too many. */
-static bool list_attendees(const struct side *s, struct attendee_list *all)
+	(void)meeting_hash_content(before);
+	(void)meeting_hash_content(t->after->m);
+	for (size_t i = 0; i < n && !t->outcome->refusal; i++)
+		if (all[i].who != WHO_SELF && itip_is_ours_to_tell(all[i].line) &&
+		    (!t->is_for_local || itip_is_local(before->party, ical_address(all[i].line))))
+			tell_guest(t, before, &all[i], mode);
+	if (t->outcome->refusal)
+		t->outcome->messages = NULL;
+}
+
+/* RFC 6638 3.2.9: a status is that of the last message. */
+static bool clear_statuses(const struct telling *t, struct ical_component *instance)
 {
-	for (size_t i = 0; i < s->n; i++)
-		ICAL_EACH_NAMED(l, s->at[i].c, "ATTENDEE") {
-			const uint64_t hash = ical_hash_nocase(ical_address(l), 0);
-			size_t k = 0;
+	bool has_changed = false;
 
-			while (k < all->n && all->hashes[k] != hash)
-				k++;
-			if (k == ITIP_ATTENDEES_MAX)
-				return false;
-			if (k == all->n) {
-				all->hashes[all->n++] = hash;
-				all->at[k] = l;
-			}
+	ICAL_EACH_NAMED(l, instance, "ATTENDEE")
+		if (view_starts(ical_param(l, "SCHEDULE-STATUS"), VIEW("5."))) {
+			remove_param(l, "SCHEDULE-STATUS", t->after->m->arena);
+			has_changed = true;
 		}
-	return true;
+	return has_changed;
 }
 
-static enum fail plan_as_organizer(struct planning *p, struct failure *why)
+void itip_end_telling(struct telling *t)
 {
-	struct attendee_list *all = arena_alloc(p->arena, sizeof(*all));
-	const struct itip_party *party = &p->change->party;
-	bool any = false;
+	const struct meeting *m = t->after->m;
 
-	if (!list_attendees(&p->after, all) || !list_attendees(&p->before, all))
-		return fail_with(why, FAIL_REFUSED, "a meeting can have at most %u attendees", ITIP_ATTENDEES_MAX);
-	for (size_t i = 0; i < all->n; i++) {
-		if (!is_ours_to_tell(all->at[i]) || party->is_own(party->ctx, ical_address(all->at[i])))
-			all->at[i] = NULL;
-		any |= all->at[i] != NULL;
-	}
-	for (size_t i = 0; any && i < p->after.n; i++)
-		reschedule(p, &p->after.at[i]);
-	for (size_t i = 0; i < all->n; i++)
-		if (all->at[i])
-			tell_attendee(p, all->at[i]);
-	return p->is_too_much ? fail_with(why, FAIL_REFUSED,
-					  "the attendees of its occurrences differ too much: "
-					  "it would take more than %u different messages",
-					  ITIP_MESSAGES_MAX)
-			      : FAIL_NONE;
-}
-
-/* An attendee. ----------------------------------------------------------------------------------------------------- */
-
-static struct ical_component *add_answer(struct planning *p, const struct ical_component *instance,
-					 const struct ical_line *own, struct view answer)
-{
-	struct itip_message *m = p->change->messages;
-	struct ical_component *c = ical_create(instance->name, p->arena);
-
-	if (!m) {
-		m = add_message(p, ITIP_REPLY, ical_address(own));
-		m->to[m->n_to++] = p->organizer;
-		m->answer = answer;
-	}
-	ICAL_EACH_LINE(l, instance)
-		if (ical_is_any(l->name, REPLY_NAMES))
-			(void)ical_add_line(c, l, p->arena);
-	ical_set_param(ical_add_line(c, own, p->arena), "PARTSTAT", answer, p->arena);
-	ical_set_param(c->last_line, "RSVP", VIEW_NONE, p->arena);
-	clean_instance(p, c);
-	ical_add_child(m->calendar, c);
-	return c;
-}
-
-/* RFC 6638 3.2.2.3: a new EXDATE declines that occurrence. */
-static void decline_excluded(struct planning *p, const struct ical_component *master, const struct ical_line *own)
-{
-	const struct ical_fields was = ical_fields_of(p->before.calendar, p->arena);
-	const struct ical_fields is = ical_fields_of(p->after.calendar, p->arena);
-	unsigned n = 0;
-
-	for (const struct ical_field *f = is.at; f < is.at + is.n && n < ITIP_INSTANCES_MAX; f++)
-		if (f->kind == FIELD_EXCEPTION && f->is_in_master && !ical_field_find(&was, f->key)) {
-			struct ical_component *c = add_answer(p, master, own, VIEW("DECLINED"));
-
-			ical_remove(c, WHEN_NAMES);
-			ical_add_line(c, f->pieces->line, p->arena)->name = VIEW("RECURRENCE-ID");
-			n++;
-		}
-}
-
-static void answer_instance(struct planning *p, const struct instance *i, bool is_deleted)
-{
-	const struct ical_line *own = itip_find_own(i->c, &p->change->party);
-	const struct ical_component *was = find_counterpart(&p->before, i->key);
-	const struct view answer = is_deleted ? VIEW("DECLINED") : itip_answer(own);
-
-	if (!own || itip_is_cancelled(i->c))
+	if (!t->outcome->messages)
 		return;
-	if (!view_equal_nocase(answer, itip_answer(was ? itip_find_own(was, &p->change->party) : NULL)) ||
-	    (!is_deleted && is_forced(ical_find(i->c, "ORGANIZER"))))
-		(void)add_answer(p, i->c, own, answer);
-	if (i->key == 0 && was && !is_deleted)
-		decline_excluded(p, i->c, own);
-}
-
-static void plan_as_attendee(struct planning *p)
-{
-	const struct side *s = p->change->after ? &p->after : &p->before;
-
-	for (const struct instance *i = s->at; i < s->at + s->n; i++)
-		answer_instance(p, i, s == &p->before);
-	if (p->change->messages)
-		ical_add_zones(p->change->messages->calendar, s->calendar, p->arena);
-}
-
-/* Both. ------------------------------------------------------------------------------------------------------------ */
-
-static const struct ical_line *organizer_of(struct ical_component *calendar)
-{
-	return calendar ? ical_find(ical_main(calendar), "ORGANIZER") : NULL;
-}
-
-/* (T3) */
-static bool is_to_come(const struct ical_component *calendar, int64_t now, struct arena *arena)
-{
-	const struct ical_extent extent =
-		calendar ? ical_extent(calendar) : (struct ical_extent){ .all.to = ICAL_TIME_MIN };
-	const struct ical_window rest = { .range = { now, ICAL_TIME_MAX } };
-	struct ical_occurrences left;
-
-	if (extent.all.to < now || extent.is_endless || extent.first.from > now)
-		return extent.all.to >= now;
-	return ical_find_occurrences(calendar, &rest, arena, &left, NULL) != FAIL_NONE || left.n > 0 ||
-	       left.is_incomplete;
-}
-
-/* RFC 6638 7.2: the parameter is not stored, or every later change would obey it. */
-static void remove_forcing(struct planning *p)
-{
-	for (size_t i = 0; i < p->after.n; i++)
-		ICAL_EACH_LINE(l, p->after.at[i].c)
-			if (is_forced(l)) {
-				ical_set_param(l, "SCHEDULE-FORCE-SEND", VIEW_NONE, p->arena);
-				p->change->is_edited = true;
-			}
-}
-
-enum fail itip_plan(struct itip_change *c, struct arena *arena, struct failure *why)
-{
-	const struct ical_line *was = organizer_of(c->before), *is = organizer_of(c->after), *organizer = is ? is : was;
-	struct planning p = { .change = c, .arena = arena, .organizer = ical_address(organizer) };
-	const bool is_same = view_equal_nocase(ical_address(was), p.organizer);
-	enum fail f = FAIL_NONE;
-
-	if (!organizer || !(is_to_come(c->after, c->now, arena) || is_to_come(c->before, c->now, arena)))
-		return FAIL_NONE;
-	p.before = read_side(is_same ? c->before : NULL, arena);
-	p.after = read_side(is ? c->after : NULL, arena);
-	if (c->party.is_own(c->party.ctx, p.organizer))
-		f = plan_as_organizer(&p, why);
-	else if (!c->is_merged && is_ours_to_tell(organizer))
-		plan_as_attendee(&p);
-	remove_forcing(&p);
-	return f;
+	(void)ledger_raise(t->after->ledger, ledger_key(FACT_SENT, 0), t->highest_rank);
+	for (struct ical_component *c = m->calendar ? ical_next_instance(m->calendar->children) : NULL; c;
+	     c = ical_next_instance(c->next)) {
+		t->outcome->is_edited |= clear_statuses(t, c);
+		if (ical_sequence(c) != rank_sequence(t->rank)) {
+			ical_set_sequence(c, rank_sequence(t->rank), m->arena);
+			t->outcome->is_edited = true;
+		}
+	}
 }

@@ -77,6 +77,8 @@ struct ical_line *ical_add(struct ical_component *c, const char *name, struct vi
 struct ical_line *ical_set(struct ical_component *c, const char *name, struct view value, struct arena *arena);
 /* Removes all lines with one of the names. */
 void ical_remove(struct ical_component *c, const char *names);
+/* Removes the lines whose name has been emptied, as a loop over the lines may do. */
+void ical_remove_unnamed(struct ical_component *c);
 /* Replaces a parameter; VIEW_NONE removes it. */
 void ical_set_param(struct ical_line *l, const char *name, struct view value, struct arena *arena);
 /* Returns any text as a value of type TEXT. */

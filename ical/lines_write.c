@@ -84,9 +84,17 @@ struct ical_line *ical_set(struct ical_component *c, const char *name, struct vi
 
 void ical_remove(struct ical_component *c, const char *names)
 {
+	ICAL_EACH_LINE(l, c)
+		if (ical_is_any(l->name, names))
+			l->name = VIEW_NONE;
+	ical_remove_unnamed(c);
+}
+
+void ical_remove_unnamed(struct ical_component *c)
+{
 	c->last_line = NULL;
 	for (struct ical_line **at = &c->lines; *at;)
-		if (ical_is_any((*at)->name, names)) {
+		if ((*at)->name.len == 0) {
 			*at = (*at)->next;
 		} else {
 			c->last_line = *at;

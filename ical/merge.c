@@ -1,4 +1,4 @@
-/* ical/merge.c - the rules F1 to F8 of docs/internals/merge.md (merge.h). */
+/* ical/merge.c - the rules F1 to F8, except F4, of docs/internals/merge.md (merge.h). */
 #include "ical/merge.h"
 
 #include <stdlib.h>
@@ -23,7 +23,6 @@ struct merging {
 	size_t n;
 	struct arena *arena;
 	struct buf *losses;
-	bool *has_lost_time; /* for each version */
 	struct candidate *chosen;
 	size_t n_chosen;
 	struct candidate *displaced; /* (F8) */
@@ -58,15 +57,6 @@ static bool is_superseded(const struct merging *m, const struct candidate *c, bo
 	return is;
 }
 
-/* (F4) True if only versions whose time has lost have the value. */
-static bool is_for_lost_time(const struct merging *m, const struct ical_field *f)
-{
-	for (size_t i = 0; i < m->n; i++)
-		if (!m->has_lost_time[i] && has_value(m, i, f))
-			return false;
-	return true;
-}
-
 static uint64_t number_of(const struct ical_field *f)
 {
 	uint64_t n = 0;
@@ -76,14 +66,12 @@ static uint64_t number_of(const struct ical_field *f)
 }
 
 /* (F2) */
-static bool beats(const struct merging *m, const struct candidate *a, const struct candidate *b)
+static bool beats(const struct candidate *a, const struct candidate *b)
 {
 	if (!b->field)
 		return true;
 	if (a->field->kind == FIELD_SEQUENCE && number_of(a->field) != number_of(b->field))
 		return number_of(a->field) > number_of(b->field);
-	if (a->field->kind == FIELD_ATTENDEE && is_for_lost_time(m, a->field) != is_for_lost_time(m, b->field))
-		return is_for_lost_time(m, b->field);
 	return a->stamp != b->stamp ? a->stamp > b->stamp : a->field->value > b->field->value;
 }
 
@@ -96,13 +84,11 @@ static void note_loss(struct merging *m, const struct candidate *c)
 		buf_printf(labels, "%s%.*s", labels->len ? ", " : "", VIEW_FMT(label));
 }
 
-/* (F3), (F4) */
-static bool may_conflict(const struct merging *m, const struct candidate *loser, const struct candidate *winner)
+/* (F3) */
+static bool may_conflict(const struct ical_field *f)
 {
-	const enum ical_field_kind kind = loser->field->kind;
-
-	return kind != FIELD_BOOKKEEPING && kind != FIELD_SEQUENCE && kind != FIELD_ZONE && kind != FIELD_INVITED &&
-	       !(kind == FIELD_ATTENDEE && is_for_lost_time(m, loser->field) && !is_for_lost_time(m, winner->field));
+	return f->kind != FIELD_BOOKKEEPING && f->kind != FIELD_SEQUENCE && f->kind != FIELD_ZONE &&
+	       f->kind != FIELD_ATTENDEE;
 }
 
 /* Returns the best of the values that are not superseded, or with `is_any` of all. */
@@ -114,7 +100,7 @@ static struct candidate find_best(const struct merging *m, uint64_t key, bool is
 		const struct candidate c = candidate_of(m, i, key);
 
 		if (c.field && (!is_superseded(m, &c, is_deleted) || is_any || c.field->kind == FIELD_ZONE) &&
-		    beats(m, &c, &best))
+		    beats(&c, &best))
 			best = c;
 	}
 	return best;
@@ -148,7 +134,7 @@ static struct candidate choose(struct merging *m, uint64_t key)
 		const struct candidate c = candidate_of(m, i, key);
 
 		if (c.field && c.field->value != best.field->value && (is_any || !is_superseded(m, &c, &is_deleted)) &&
-		    may_conflict(m, &c, &best) && !displace(m, &c, &best))
+		    may_conflict(c.field) && c.stamp != best.stamp && !displace(m, &c, &best))
 			note_loss(m, &c);
 	}
 	return best;
@@ -166,15 +152,6 @@ static uint64_t key_of_kind(const struct merging *m, enum ical_field_kind kind)
 	return 0;
 }
 
-static void choose_time(struct merging *m)
-{
-	const uint64_t key = key_of_kind(m, FIELD_TIME);
-	const struct candidate time = key ? choose(m, key) : (struct candidate){ 0 };
-
-	for (size_t i = 0; time.field && i < m->n; i++)
-		m->has_lost_time[i] = !has_value(m, i, time.field);
-}
-
 static bool is_in_earlier_version(const struct merging *m, size_t version, uint64_t key)
 {
 	for (size_t i = 0; i < version; i++)
@@ -190,18 +167,16 @@ static int by_position(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* (F5) A value cannot stay if its master is gone, and an exception may name no occurrence of the winning time. */
+/* (F5) A value cannot stay if its master is gone. */
 static void keep_chosen(struct merging *m, struct candidate c, bool has_master)
 {
 	bool is_deleted = false;
 
 	if (c.field->is_in_master && !has_master) {
-		if (may_conflict(m, &c, &c) && !is_superseded(m, &c, &is_deleted))
+		if (may_conflict(c.field) && !is_superseded(m, &c, &is_deleted))
 			note_loss(m, &c);
 		return;
 	}
-	if (c.field->kind == FIELD_EXCEPTION && is_for_lost_time(m, c.field))
-		note_loss(m, &c);
 	m->chosen[m->n_chosen++] = c;
 }
 
@@ -217,7 +192,6 @@ static void choose_all(struct merging *m)
 	const uint64_t master_key = key_of_kind(m, FIELD_MASTER);
 	const bool has_master = master_key && choose(m, master_key).field;
 
-	choose_time(m);
 	for (size_t i = 0; i < m->n; i++) {
 		const size_t n = m->fields[i].n;
 		struct ical_field *in_order = arena_room(m->arena, (n + 1) * sizeof(in_order[0]));
@@ -243,13 +217,10 @@ static const struct version *find_equal(const struct merging *m, bool is_exact)
 	for (size_t i = 0; i < m->n; i++) {
 		size_t n_own = 0, n_chosen = 0, n_equal = 0;
 
-		for (size_t k = 0; k < m->fields[i].n; k++) {
-			const struct candidate c = { .field = &m->fields[i].at[k] };
-
-			n_own += is_exact || may_conflict(m, &c, &c);
-		}
+		for (size_t k = 0; k < m->fields[i].n; k++)
+			n_own += is_exact || may_conflict(&m->fields[i].at[k]);
 		for (const struct candidate *c = m->chosen; c < m->chosen + m->n_chosen; c++)
-			if (is_exact || may_conflict(m, c, c)) {
+			if (is_exact || may_conflict(c->field)) {
 				n_chosen++;
 				n_equal += has_value(m, i, c->field);
 			}
@@ -307,33 +278,6 @@ uint64_t version_derived_stamp(const struct version *merged)
 	return version_next_stamp(merged, 0, XXH3_64bits(merged->seen.at, merged->seen.n * sizeof(merged->seen.at[0])));
 }
 
-static bool reset_answer(struct ical_component *master, const struct ical_line *answer, struct arena *arena)
-{
-	const struct view status = ical_param(answer, "PARTSTAT");
-
-	if (!status.at || ical_is(status, "NEEDS-ACTION") ||
-	    view_equal_nocase(ical_address(answer), ical_address(ical_find(master, "ORGANIZER"))))
-		return false;
-	ICAL_EACH_NAMED(l, master, "ATTENDEE")
-		if (view_equal(l->value, answer->value))
-			ical_set_param(l, "PARTSTAT", VIEW("NEEDS-ACTION"), arena);
-	return true;
-}
-
-/* (F4) That is an edit, and so has a stamp: the version with the answer must not supersede it. */
-static void reset_answers(const struct merging *m, struct version *result)
-{
-	struct ical_component *root = ical_copy(result->resource.root, m->arena), *master = ical_master(root);
-	struct ical_resource edited;
-	bool any = false;
-
-	for (const struct candidate *c = m->chosen; master && c < m->chosen + m->n_chosen; c++)
-		if (c->field->kind == FIELD_ATTENDEE && is_for_lost_time(m, c->field))
-			any |= reset_answer(master, c->field->pieces->line, m->arena);
-	if (any && ical_resource_parse(ical_write(root, m->arena), m->arena, &edited, NULL) == FAIL_NONE)
-		*result = version_edit(result, result->name, &edited, version_derived_stamp(result), m->arena);
-}
-
 /* Returns the highest N of any version's groups "itemN". */
 static uint64_t last_item(const struct merging *m)
 {
@@ -347,7 +291,7 @@ static uint64_t last_item(const struct merging *m)
 	return last;
 }
 
-/* (F8) That is an edit, too. */
+/* (F8) That is an edit, and so has a stamp: the version with the old name must not supersede it. */
 static void add_displaced(struct merging *m, struct version *result)
 {
 	struct ical_component *root = ical_copy(result->resource.root, m->arena);
@@ -392,7 +336,6 @@ static void build_result(struct merging *m, struct version *result)
 	else if (ical_resource_parse(ical_write(assemble(m), m->arena), m->arena, &result->resource, NULL) != FAIL_NONE)
 		keep_newest_whole(m, result);
 	stamp_result(m, result);
-	reset_answers(m, result);
 	if (m->n_displaced > 0)
 		add_displaced(m, result);
 }
@@ -409,17 +352,21 @@ static int newest_first(const void *a, const void *b)
 					    : view_compare(x->name, y->name);
 }
 
+void version_sort(struct version *versions, size_t n)
+{
+	qsort(versions, n, sizeof(versions[0]), newest_first);
+}
+
 void version_merge(struct version *versions, size_t n, struct arena *arena, struct version_merge *out)
 {
 	struct merging m = { .versions = versions,
 			     .fields = arena_alloc(arena, n * sizeof(m.fields[0])),
 			     .n = n,
 			     .arena = arena,
-			     .losses = arena_alloc(arena, n * sizeof(m.losses[0])),
-			     .has_lost_time = arena_alloc(arena, n) };
+			     .losses = arena_alloc(arena, n * sizeof(m.losses[0])) };
 	size_t n_fields = 0;
 
-	qsort(versions, n, sizeof(versions[0]), newest_first);
+	version_sort(versions, n);
 	for (size_t i = 0; i < n; i++) {
 		m.fields[i] = ical_fields_of(versions[i].resource.root, arena);
 		n_fields += m.fields[i].n;

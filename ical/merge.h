@@ -12,7 +12,9 @@ struct version_merge {
 	struct view *losses;
 };
 
-/* Sorts the `n` versions, the newest first, and merges them. */
+/* Sorts versions, the newest first. */
+void version_sort(struct version *versions, size_t n);
+/* Sorts the `n` versions, and merges them.  For events, see itip_merge. */
 void version_merge(struct version *versions, size_t n, struct arena *arena, struct version_merge *out);
 /* Returns a stamp for an edit that every node makes alike to the result of a merge. */
 uint64_t version_derived_stamp(const struct version *merged);

@@ -23,9 +23,24 @@
 #define HORIZON        INT64_C(7258118400)  /* the year 2200, up to which rules are evaluated */
 #define ZONES_KEPT     (2 * ICAL_ZONES_MAX) /* more than one resource needs */
 
+/* The start and the length of an instance. */
+struct timing {
+	uint32_t instance;
+	struct ical_time start;
+	struct ical_duration length;
+};
+
+struct override {
+	struct timing timing;
+	struct ical_occurrence at;
+	const struct override *range; /* the last one up to here that has RANGE=THISANDFUTURE; or NULL */
+	bool is_range, is_in_series;
+};
+
 struct expansion {
 	const struct ical_component *calendar;
 	const struct ical_window *window;
+	struct ical_span reach; /* of the rule: the window, and the ids of what was moved into it */
 	struct arena *arena;
 	struct ical_occurrences *out;
 	icaltimezone *floating; /* NULL: UTC */
@@ -37,14 +52,10 @@ struct expansion {
 	struct time_set {
 		int64_t *at;
 		size_t n, capacity;
-	} excluded, excluded_days; /* sorted: ids in UTC; wall times of midnight */
-};
-
-/* The start and the length of an instance. */
-struct timing {
-	uint32_t instance;
-	struct ical_time start;
-	struct ical_duration length;
+	} excluded, excluded_days;  /* sorted: ids in UTC; wall times of midnight */
+	struct override *overrides; /* sorted by id */
+	size_t n_overrides, overrides_capacity;
+	int64_t latest_id; /* of the master's occurrences so far */
 };
 
 /* Zones. ----------------------------------------------------------------------------------------------------------- */
@@ -179,11 +190,6 @@ static bool has_time(const struct time_set *s, int64_t time)
 	return s->n > 0 && bsearch(&time, s->at, s->n, sizeof(time), by_time);
 }
 
-static int64_t midnight_of(int64_t wall)
-{
-	return wall - ((wall % ICAL_DAY_S) + ICAL_DAY_S) % ICAL_DAY_S;
-}
-
 static struct ical_occurrence place(struct expansion *e, const struct timing *t, int64_t wall)
 {
 	struct ical_occurrence o = { .span.from = to_utc(e, &t->start, wall), .instance = t->instance };
@@ -197,19 +203,60 @@ static struct ical_occurrence place(struct expansion *e, const struct timing *t,
 	return o;
 }
 
+static bool is_in_window(const struct expansion *e, const struct ical_occurrence *o)
+{
+	return ical_overlaps(e->window->is_by_id ? (struct ical_span){ o->id, o->id } : o->span, e->window->range);
+}
+
 static void add_occurrence(struct expansion *e, const struct ical_occurrence *o)
 {
-	struct ical_occurrences *out = e->out;
-
-	if (!ical_overlaps(e->window->is_by_id ? (struct ical_span){ o->id, o->id } : o->span, e->window->range))
+	if (!is_in_window(e, o))
 		return;
-	for (size_t i = out->n; i-- > 0;) /* an RDATE may repeat what a rule yields */
-		if (out->at[i].id == o->id && out->at[i].instance == o->instance)
-			return;
-	if (out->n == ICAL_OCCURRENCES_MAX)
-		out->is_incomplete = true;
+	if (e->out->n == ICAL_OCCURRENCES_MAX)
+		e->out->is_incomplete = true;
 	else
-		out->at[out->n++] = *o;
+		e->out->at[e->out->n++] = *o;
+}
+
+/* An RDATE may repeat what a rule yields. */
+static bool is_repeated(struct expansion *e, int64_t id)
+{
+	for (size_t i = id > e->latest_id ? 0 : e->out->n; i-- > 0;)
+		if (e->out->at[i].id == id)
+			return true;
+	e->latest_id = id > e->latest_id ? id : e->latest_id;
+	return false;
+}
+
+/* Returns the last override whose id is not after `id`; of two with one id, the first.  NULL: there is none. */
+static struct override *find_override(const struct expansion *e, int64_t id)
+{
+	size_t low = 0, high = e->n_overrides;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (e->overrides[middle].at.id > id)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	while (low > 1 && e->overrides[low - 2].at.id == e->overrides[low - 1].at.id)
+		low--;
+	return low > 0 ? &e->overrides[low - 1] : NULL;
+}
+
+/* RFC 5545 3.8.4.4: a range moves the later occurrences as far as its own, on the wall clock. */
+static struct ical_occurrence move_with(struct expansion *e, const struct override *range, const struct timing *master,
+					const struct ical_occurrence *o)
+{
+	const int64_t first_wall = range->at.id + offset_at(zone_of(e, &master->start), range->at.id);
+	struct ical_occurrence moved =
+		place(e, &range->timing, range->timing.start.wall + o->id + o->id_shift - first_wall);
+
+	moved.id = o->id;
+	moved.id_shift = o->id_shift;
+	return moved;
 }
 
 static int64_t whole_length(const struct timing *t)
@@ -222,13 +269,22 @@ static int64_t whole_length(const struct timing *t)
 /* Adds an occurrence of the master, unless it is excluded or overridden. */
 static void add_regular(struct expansion *e, const struct timing *t, int64_t wall)
 {
+	struct override *override;
 	struct ical_occurrence o;
 
-	if (wall - ICAL_SLACK_S > e->window->range.to || wall + whole_length(t) + ICAL_SLACK_S < e->window->range.from)
+	if (wall - ICAL_SLACK_S > e->reach.to || wall + whole_length(t) + ICAL_SLACK_S < e->reach.from)
 		return;
 	o = place(e, t, wall);
-	if (!has_time(&e->excluded, o.id) && !has_time(&e->excluded_days, midnight_of(wall)))
-		add_occurrence(e, &o);
+	if (has_time(&e->excluded, o.id) || has_time(&e->excluded_days, ical_midnight(wall)) || is_repeated(e, o.id))
+		return;
+	override = find_override(e, o.id);
+	if (override && override->at.id == o.id) {
+		override->is_in_series = true;
+		return;
+	}
+	if (override && override->range)
+		o = move_with(e, override->range, t, &o);
+	add_occurrence(e, &o);
 }
 
 /* False: the instance has no time at all. */
@@ -237,8 +293,7 @@ static bool read_timing(struct expansion *e, const struct ical_component *c, str
 	struct ical_time end;
 	const bool has_end = ical_time_of(c, "DTEND", &end) || ical_time_of(c, "DUE", &end);
 
-	if (!ical_time_of(c, "DTSTART", &t->start) && !ical_time_of(c, "DUE", &t->start) &&
-	    !ical_time_of(c, "RECURRENCE-ID", &t->start))
+	if (!ical_start_of(c, &t->start) && !ical_time_of(c, "RECURRENCE-ID", &t->start))
 		return false;
 	t->length = (struct ical_duration){ .days = t->start.is_date && !ical_is(c->name, "VTODO") };
 	if (has_end && t->start.is_date && end.is_date && end.wall > t->start.wall)
@@ -256,7 +311,7 @@ static bool read_timing(struct expansion *e, const struct ical_component *c, str
 static int64_t skip_ahead(const struct expansion *e, const struct timing *t, const struct icalrecurrencetype *rule)
 {
 	const int64_t period = (int64_t)(rule->interval > 0 ? rule->interval : 1) * 7 * ICAL_DAY_S;
-	const int64_t ahead = e->window->range.from - whole_length(t) - ICAL_SLACK_S - t->start.wall - period;
+	const int64_t ahead = e->reach.from - whole_length(t) - ICAL_SLACK_S - t->start.wall - period;
 
 	if (rule->count > 0 || ahead < period ||
 	    (rule->freq != ICAL_DAILY_RECURRENCE && rule->freq != ICAL_WEEKLY_RECURRENCE))
@@ -267,7 +322,7 @@ static int64_t skip_ahead(const struct expansion *e, const struct timing *t, con
 static bool is_after(struct expansion *e, const struct timing *t, int64_t wall, const struct ical_time *until)
 {
 	if (until->is_date)
-		return midnight_of(wall) > until->wall;
+		return ical_midnight(wall) > until->wall;
 	if (!until->is_utc || llabs(wall - until->wall) > ICAL_SLACK_S)
 		return wall > until->wall;
 	return (t->start.zone.len > 0 ? to_utc(e, &t->start, wall) : wall) > until->wall;
@@ -277,7 +332,7 @@ static bool is_after(struct expansion *e, const struct timing *t, int64_t wall, 
 static void run_rule(struct expansion *e, const struct timing *t, struct icalrecurrencetype rule,
 		     const struct ical_time *until)
 {
-	const int64_t end = e->window->range.to < HORIZON ? e->window->range.to + ICAL_SLACK_S : HORIZON;
+	const int64_t end = e->reach.to < HORIZON ? e->reach.to + ICAL_SLACK_S : HORIZON;
 	const int64_t first = skip_ahead(e, t, &rule);
 	int64_t left = rule.count > 0 ? rule.count - 1 : INT64_MAX;
 	icalrecur_iterator *iterator;
@@ -350,35 +405,32 @@ static void add_dates(struct expansion *e, const struct timing *master, const st
 			t.length = (struct ical_duration){ .seconds = end.wall - t.start.wall };
 		else
 			(void)ical_duration_parse(period, &t.length);
+		if (!t.start.is_date &&
+		    !master->start.is_date) { /* so that its shifts are those of the master's zone */
+			const int64_t utc = to_utc(e, &t.start, t.start.wall);
+
+			t.start = master->start;
+			t.start.wall = utc + offset_at(zone_of(e, &t.start), utc);
+		}
 		add_regular(e, &t, t.start.wall);
 	}
 }
 
 /* Instances. ------------------------------------------------------------------------------------------------------- */
 
-static void exclude(struct expansion *e, const struct ical_time *t)
-{
-	if (t->is_date)
-		add_time(&e->excluded_days, t->wall);
-	else
-		add_time(&e->excluded, to_utc(e, t, t->wall));
-}
-
-static void find_exclusions(struct expansion *e, const struct timing *master)
+static void find_exclusions(struct expansion *e, const struct ical_component *c, const struct timing *master)
 {
 	struct ical_time t;
 
-	ICAL_EACH_INSTANCE(c, e->calendar)
-		ICAL_EACH_LINE(l, c)
-			for (struct view rest = l->value;
-			     ical_is_any(l->name, "EXDATE RECURRENCE-ID") && rest.len > 0;) {
-				if (!ical_time_of_line(l, view_cut(&rest, ','), &t))
-					continue;
-				t.is_date |= master->start.is_date; /* Outlook writes midnight for a date */
-				t.wall = t.is_date ? midnight_of(t.wall) : t.wall;
-				t.zone = t.zone.len > 0 || t.is_utc ? t.zone : master->start.zone;
-				exclude(e, &t);
-			}
+	ICAL_EACH_NAMED(l, c, "EXDATE")
+		for (struct view rest = l->value; rest.len > 0;) {
+			if (!ical_time_of_line(l, view_cut(&rest, ','), &t))
+				continue;
+			if (t.is_date)
+				add_time(&e->excluded_days, t.wall);
+			t = ical_id_like(t, &master->start);
+			add_time(&e->excluded, to_utc(e, &t, t.wall));
+		}
 	if (e->excluded.n > 0)
 		qsort(e->excluded.at, e->excluded.n, sizeof(int64_t), by_time);
 	if (e->excluded_days.n > 0)
@@ -387,7 +439,7 @@ static void find_exclusions(struct expansion *e, const struct timing *master)
 
 static void add_master(struct expansion *e, const struct ical_component *c, const struct timing *t)
 {
-	find_exclusions(e, t);
+	find_exclusions(e, c, t);
 	add_regular(e, t, t->start.wall);
 	ICAL_EACH_NAMED(l, c, "RDATE")
 		add_dates(e, t, l);
@@ -395,39 +447,94 @@ static void add_master(struct expansion *e, const struct ical_component *c, cons
 		add_rule(e, t, l->value);
 }
 
-static void add_instance(struct expansion *e, const struct ical_component *c, uint32_t number)
+static void extend_reach(struct expansion *e, int64_t from, int64_t to)
 {
-	struct timing t = { .instance = number };
-	struct ical_occurrence o;
+	e->reach.from = from < e->reach.from ? from : e->reach.from;
+	e->reach.to = to > e->reach.to ? to : e->reach.to;
+}
+
+/* `master` may be NULL. */
+static void note_override(struct expansion *e, const struct ical_line *l, const struct timing *t,
+			  const struct timing *master)
+{
+	struct override o = { *t, place(e, t, t->start.wall),
+			      .is_range = ical_is(ical_param(l, "RANGE"), "THISANDFUTURE") };
 	struct ical_time id;
 
-	if (!read_timing(e, c, &t)) {
-		e->out->is_incomplete = true; /* RFC 4791 9.9: a task without times is in every range */
-	} else if (ical_time_of(c, "RECURRENCE-ID", &id)) {
-		o = place(e, &t, t.start.wall);
-		o.id = to_utc(e, &id, id.wall);
-		o.id_shift = (int32_t)(id.wall - o.id);
-		add_occurrence(e, &o);
-	} else if (e->excluded.n + e->excluded_days.n == 0) { /* only one master counts */
-		add_master(e, c, &t);
+	if (!ical_time_of_line(l, l->value, &id))
+		return;
+	id = master ? ical_id_like(id, &master->start) : id;
+	o.at.id = to_utc(e, &id, id.wall);
+	o.at.id_shift = (int32_t)(id.wall - o.at.id);
+	if (is_in_window(e, &o.at))
+		extend_reach(e, o.at.id, o.at.id);
+	if (o.is_range && !e->window->is_by_id)
+		extend_reach(e, e->window->range.from - (o.at.span.to - o.at.id),
+			     e->window->range.to - (o.at.span.from - o.at.id));
+	ARRAY_RESERVE(e->overrides, e->n_overrides, e->overrides_capacity, 16);
+	e->overrides[e->n_overrides++] = o;
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const struct ical_occurrence *x = &((const struct override *)a)->at, *y = &((const struct override *)b)->at;
+
+	return x->id != y->id ? (x->id > y->id) - (x->id < y->id)
+			      : (x->instance > y->instance) - (x->instance < y->instance);
+}
+
+static void find_overrides(struct expansion *e, const struct timing *master)
+{
+	uint32_t number = 0;
+
+	ICAL_EACH_INSTANCE(c, e->calendar) {
+		const struct ical_line *id = ical_find(c, "RECURRENCE-ID");
+		struct timing t = { .instance = number++ };
+
+		if (id && read_timing(e, c, &t))
+			note_override(e, id, &t, master);
 	}
+	if (e->n_overrides > 0)
+		qsort(e->overrides, e->n_overrides, sizeof(e->overrides[0]), by_id);
+	for (struct override *o = e->overrides; e->n_overrides > 0 && o < e->overrides + e->n_overrides; o++)
+		o->range = o->is_range ? o : o > e->overrides ? o[-1].range : NULL;
+}
+
+/* An override whose date has left the series is gone.  If the rule was not fully evaluated, nobody knows. */
+static void add_instances(struct expansion *e)
+{
+	const struct ical_component *master = ical_master(e->calendar);
+	struct timing t = { 0 };
+	bool has_series, is_certain;
+
+	for (struct ical_component *c = ical_next_instance(e->calendar->children); master && c != master;
+	     c = ical_next_instance(c->next))
+		t.instance++;
+	has_series = master && read_timing(e, master, &t);
+	e->out->is_incomplete = master && !has_series; /* RFC 4791 9.9: a task without times is in every range */
+	find_overrides(e, has_series ? &t : NULL);
+	if (has_series)
+		add_master(e, master, &t);
+	is_certain = has_series && !e->out->is_incomplete;
+	for (size_t i = 0; i < e->n_overrides; i++)
+		if (is_certain ? e->overrides[i].is_in_series : !has_time(&e->excluded, e->overrides[i].at.id))
+			add_occurrence(e, &e->overrides[i].at);
 }
 
 void recurrence_expand(const struct ical_component *calendar, const struct ical_window *window, struct arena *arena,
 		       struct ical_occurrences *out)
 {
 	struct ical_occurrences found = { .at = mem_alloc(ICAL_OCCURRENCES_MAX * sizeof(found.at[0])) };
-	struct expansion e = { .calendar = calendar, .window = window, .arena = arena, .out = &found };
-	uint32_t number = 0;
+	struct expansion e = { calendar, window, window->range, arena, &found, .latest_id = INT64_MIN };
 
 	assert(!parsers_are_isolated());
 	make_room_for_zones();
 	e.floating = window->zone ? load_zone(&e, window->zone) : NULL;
-	ICAL_EACH_INSTANCE(c, calendar)
-		add_instance(&e, c, number++);
+	add_instances(&e);
 	*out = found;
 	out->at = memcpy(arena_room(arena, found.n * sizeof(found.at[0]) + 1), found.at, found.n * sizeof(found.at[0]));
 	mem_free(found.at);
+	mem_free(e.overrides);
 	mem_free(e.excluded.at);
 	mem_free(e.excluded_days.at);
 }

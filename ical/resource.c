@@ -45,15 +45,20 @@ struct ical_component *ical_main(struct ical_component *root)
 	return master ? master : first ? first : root;
 }
 
-struct view ical_title(struct ical_component *root, struct arena *arena)
+struct view ical_one_line(struct view value, size_t max, struct arena *arena)
 {
-	const struct view value = ical_value(ical_main(root), ical_is(root->name, "VCARD") ? "FN" : "SUMMARY");
-	const struct view whole = view_head(ical_text(value, arena), TITLE_MAX);
-	uint8_t *title = arena_alloc(arena, whole.len + 1);
+	const struct view whole = view_head(ical_text(value, arena), max);
+	uint8_t *line = arena_alloc(arena, whole.len + 1);
 
 	for (size_t i = 0; i < whole.len; i++)
-		title[i] = whole.at[i] < ' ' || whole.at[i] == 0x7f ? ' ' : whole.at[i];
-	return view_trim(view_of(title, whole.len));
+		line[i] = whole.at[i] < ' ' || whole.at[i] == 0x7f ? ' ' : whole.at[i];
+	return view_trim(view_of(line, whole.len));
+}
+
+struct view ical_title(struct ical_component *root, struct arena *arena)
+{
+	return ical_one_line(ical_value(ical_main(root), ical_is(root->name, "VCARD") ? "FN" : "SUMMARY"), TITLE_MAX,
+			     arena);
 }
 
 uint32_t ical_sequence(const struct ical_component *instance)
@@ -125,18 +130,25 @@ static enum fail check_calendar(struct ical_resource *r, struct failure *why)
 	return FAIL_NONE;
 }
 
+enum fail ical_resource_check(struct ical_resource *r, struct failure *why)
+{
+	enum fail f;
+
+	if (!ical_is_any(r->root->name, "VCARD VCALENDAR"))
+		return fail_with(why, FAIL_REFUSED, "it is neither a VCALENDAR nor a VCARD");
+	f = ical_is(r->root->name, "VCARD") ? check_contact(r, why) : check_calendar(r, why);
+	if (f == FAIL_NONE && r->uid.len > ICAL_UID_MAX)
+		return fail_with(why, FAIL_REFUSED, "its UID is longer than %u bytes", ICAL_UID_MAX);
+	return f;
+}
+
 enum fail ical_resource_parse(struct view text, struct arena *arena, struct ical_resource *out, struct failure *why)
 {
 	struct ical_resource r = { .text = text };
 	enum fail f = ical_parse(text, arena, &r.root, why);
 
-	if (f != FAIL_NONE)
-		return f;
-	if (!ical_is_any(r.root->name, "VCARD VCALENDAR"))
-		return fail_with(why, FAIL_REFUSED, "it is neither a VCALENDAR nor a VCARD");
-	f = ical_is(r.root->name, "VCARD") ? check_contact(&r, why) : check_calendar(&r, why);
-	if (f == FAIL_NONE && r.uid.len > ICAL_UID_MAX)
-		return fail_with(why, FAIL_REFUSED, "its UID is longer than %u bytes", ICAL_UID_MAX);
+	if (f == FAIL_NONE)
+		f = ical_resource_check(&r, why);
 	if (f == FAIL_NONE)
 		*out = r;
 	return f;
@@ -165,11 +177,11 @@ static int64_t rough_length(const struct ical_component *c, const struct ical_ti
 
 static void add_to_extent(struct ical_extent *e, const struct ical_component *c, bool is_alone)
 {
+	const struct ical_line *id = ical_find(c, "RECURRENCE-ID");
 	struct ical_time start, until;
 	int64_t length;
 
-	if (!ical_time_of(c, "DTSTART", &start) && !ical_time_of(c, "DUE", &start) &&
-	    !ical_time_of(c, "RECURRENCE-ID", &start)) {
+	if (!ical_start_of(c, &start) && !ical_time_of(c, "RECURRENCE-ID", &start)) {
 		widen(&e->all, ICAL_TIME_MIN, ICAL_TIME_MAX);
 		e->is_endless = true;
 		return;
@@ -178,7 +190,7 @@ static void add_to_extent(struct ical_extent *e, const struct ical_component *c,
 	widen(&e->all, start.wall, start.wall + length);
 	if (is_alone && !ical_find(c, "EXDATE"))
 		e->first = (struct ical_span){ start.wall - ICAL_SLACK_S, start.wall + ICAL_SLACK_S };
-	if (ical_find(c, "RDATE"))
+	if (ical_find(c, "RDATE") || (id && ical_param(id, "RANGE").at))
 		widen(&e->all, ICAL_TIME_MIN, ICAL_TIME_MAX);
 	ICAL_EACH_NAMED(rule, c, "RRULE") {
 		const bool has_until = ical_time_parse(ical_rule_part(rule->value, "UNTIL"), &until);

@@ -26,6 +26,8 @@ struct ical_resource {
 
 /* Parses and checks a resource.  FAIL_REFUSED: `why` says what is wrong. */
 enum fail ical_resource_parse(struct view text, struct arena *arena, struct ical_resource *out, struct failure *why);
+/* Checks the tree in r->root likewise, and fills in the kind and the UID. */
+enum fail ical_resource_check(struct ical_resource *r, struct failure *why);
 
 /* Returns the first instance from `c` on; or NULL. */
 struct ical_component *ical_next_instance(struct ical_component *c);
@@ -36,6 +38,8 @@ struct ical_component *ical_next_instance(struct ical_component *c);
 struct ical_component *ical_master(const struct ical_component *calendar);
 /* Returns the master, or else the first override; of a contact, the contact. */
 struct ical_component *ical_main(struct ical_component *root);
+/* Returns a value of type TEXT as one line of at most `max` bytes. */
+struct view ical_one_line(struct view value, size_t max, struct arena *arena);
 /* Returns its SUMMARY or FN as one short line. */
 struct view ical_title(struct ical_component *root, struct arena *arena);
 uint32_t ical_sequence(const struct ical_component *instance);

@@ -61,6 +61,22 @@ bool ical_time_of(const struct ical_component *c, const char *name, struct ical_
 	return l && ical_time_of_line(l, l->value, out);
 }
 
+bool ical_start_of(const struct ical_component *c, struct ical_time *out)
+{
+	return ical_time_of(c, "DTSTART", out) || ical_time_of(c, "DUE", out);
+}
+
+struct ical_time ical_id_like(struct ical_time id, const struct ical_time *start)
+{
+	if (start->is_date)
+		return (struct ical_time){ ical_midnight(id.wall + (id.is_utc ? ICAL_DAY_S / 2 - 1 : 0)),
+					   .is_date = true };
+	if (id.is_utc || id.zone.len > 0)
+		return id;
+	id.wall += id.is_date ? start->wall - ical_midnight(start->wall) : 0;
+	return (struct ical_time){ id.wall, .is_utc = start->is_utc, .zone = start->zone };
+}
+
 struct view ical_time_write(struct ical_time t, struct arena *arena)
 {
 	const int64_t first = days_since_1970(0, 1, 1) * ICAL_DAY_S,

@@ -16,12 +16,22 @@ struct ical_time {
 	struct view zone; /* the TZID; if there is none and it is not in UTC, the time is floating */
 };
 
+static inline int64_t ical_midnight(int64_t wall)
+{
+	return wall - ((wall % ICAL_DAY_S) + ICAL_DAY_S) % ICAL_DAY_S;
+}
+
 /* Parses "20270104", "20270104T090000" or "20270104T090000Z". */
 bool ical_time_parse(struct view value, struct ical_time *out);
 /* The same for one of a line's values, with the line's zone. */
 bool ical_time_of_line(const struct ical_line *l, struct view value, struct ical_time *out);
 /* The same for a component's first line with that name.  False also if there is none. */
 bool ical_time_of(const struct ical_component *c, const char *name, struct ical_time *out);
+/* The same for its DTSTART, or else its DUE. */
+bool ical_start_of(const struct ical_component *c, struct ical_time *out);
+/* Returns a RECURRENCE-ID or an EXDATE as the series with that start means it.  Outlook, for one, names a day of an
+ * all-day series by its midnight. */
+struct ical_time ical_id_like(struct ical_time id, const struct ical_time *start);
 /* Returns such a value.  The zone is not part of it. */
 struct view ical_time_write(struct ical_time t, struct arena *arena);
 

@@ -46,7 +46,7 @@ struct version {
 	struct ical_resource resource;
 	struct version_map seen;   /* the stamps of the edits that led to it, and of the last edit that used each */
 	struct version_map stamps; /* of the fields (fields.h) that have another stamp than the first seen */
-	struct version_map heard;  /* of the newest scheduling message from each sender (itip.h) */
+	struct version_map heard;  /* the ledger of a meeting or a series (ledger.h) */
 };
 
 /* FAIL_CORRUPT: the message is no version. */

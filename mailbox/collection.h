@@ -13,6 +13,7 @@
 #define RESTORED_PREFIX    "Restored "          /* of the names that a restore chooses */
 #define SUBSCRIBED_PREFIX  "Subscribed "        /* of the calendars that mirror a URL */
 #define COLLECTIONS_TABLE  VIEW(".collections") /* their properties */
+#define MEETINGS_TABLE     VIEW(".meetings")    /* what scheduling keeps apart from the events */
 #define COLLECTIONS_MAX    1000u                /* of an account; ours */
 
 /* FAIL_REFUSED unless the name is a prefix above and one level, as mailbox_name_check_new allows it. */

@@ -205,7 +205,7 @@ enum fail run_record(struct draft *d, struct failure *why)
 	enum fail f = check_names(op, why);
 
 	if (f == FAIL_NONE)
-		f = home_read_record(d->was, d->source, op->target, op->name, &was, why);
+		f = home_read_record(d->next, d->source, op->target, op->name, &was, why);
 	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
 		return f;
 	if (op->edits.len == 0) {

@@ -10,6 +10,7 @@
 #include "mailbox/scripts.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/snooze.h"
+#include "mailbox/table.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "main/conn_login.h"
 #include "main/conn_pass.h"
@@ -58,7 +59,8 @@ unsigned loop_account_traits(const struct home *h)
 
 	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (has_purges ? ACCOUNT_HAS_PURGES : 0u) |
 	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) |
-	       (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) | (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u);
+	       (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) | (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u) |
+	       (home_table_id(h, MEETINGS_TABLE, &(struct oid){ 0 }) ? ACCOUNT_MEETS : 0u);
 }
 
 static bool label_key(struct keeper_env *env, struct age_key *out)
@@ -112,6 +114,8 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 		watch_user(w->node->waking, keeper_user(k));
 	if (h && home_collections_version(h) != 0 && is_room(w->node, keeper_user(k)))
 		watch_user(serving_of(w->node->host)->booking, keeper_user(k));
+	if (traits & ACCOUNT_MEETS)
+		watch_user(serving_of(w->node->host)->meetings, keeper_user(k));
 	if (traits & ACCOUNT_SUBSCRIBES)
 		watch_user(serving_of(w->node->host)->subscribing, keeper_user(k));
 	if (traits & ACCOUNT_HAS_QUEUE)

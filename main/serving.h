@@ -23,7 +23,8 @@ struct serving { /* the node, and what only its main thread touches */
 	struct guests *guests;         /* any thread */
 	struct waking_owner waking;
 	struct booking_owner booking_owner;
-	struct watch *booking;     /* of rooms */
+	struct watch *booking; /* of rooms */
+	struct watch *meetings;
 	struct watch *subscribing; /* to calendars */
 	struct ev_loop *loop;
 	ev_signal terminate, interrupt, reload;

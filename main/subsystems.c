@@ -10,6 +10,7 @@
 #include "groupware/contacts.h"
 #include "groupware/free_busy.h"
 #include "groupware/groupware.h"
+#include "groupware/refresh.h"
 #include "helper/parsing.h"
 #include "helper/pool.h"
 #include "lib/base/periodic.h"
@@ -42,6 +43,7 @@
 #include "node/jobs/forgetting.h"
 #include "node/jobs/indexing.h"
 #include "node/jobs/maintenance.h"
+#include "node/jobs/meetings.h"
 #include "node/jobs/outlining.h"
 #include "node/jobs/queue_erasure.h"
 #include "node/jobs/short_disk.h"
@@ -517,6 +519,7 @@ static void create_upkeep(struct node *n)
 	n->waking = waking_start(&s->waking);
 	s->booking_owner = (struct booking_owner){ n, report_room_failure };
 	s->booking = booking_start(&s->booking_owner);
+	s->meetings = meetings_start(n);
 	s->subscribing = subscribing_start(n);
 	s->forgetting = forgetting_start(n, s->loop);
 	short_disk_start(n);
@@ -535,6 +538,7 @@ static void stop_upkeep(struct node *n)
 {
 	watch_stop(n->waking);
 	watch_stop(serving_of_node(n)->booking);
+	watch_stop(serving_of_node(n)->meetings);
 	watch_stop(serving_of_node(n)->subscribing);
 	guests_stop(serving_of_node(n)->guests);
 }
@@ -546,6 +550,7 @@ static void destroy_upkeep(struct node *n)
 	guests_destroy(&s->guests);
 	forgetting_stop(&s->forgetting);
 	watch_destroy(&s->subscribing);
+	watch_destroy(&s->meetings);
 	watch_destroy(&s->booking);
 	watch_destroy(&n->waking);
 	upkeep_destroy(&n->upkeep);
@@ -571,6 +576,7 @@ static void create_calls(struct node *n)
 	n->host->imports = background_imports_create(n->host);
 	holder_calls_serve(n);
 	free_busy_serve(n->host);
+	refresh_serve(n->host);
 	contacts_serve(n->host);
 	urlauth_serve(n);
 	sender_serve_handovers(n->sender);

@@ -87,6 +87,7 @@ struct delivering {
 		struct filing *filing;    /* of the user; NULL: no script is run */
 		struct filing_way *way;   /* in there */
 		struct guid mailbox; /* that has the message, if `result` is FAIL_NONE */
+		struct guid guid;    /* of the message there; zeros: it was there already, or is nowhere */
 		char *mailbox_name;  /* its name, owned; NULL: that of folder_of */
 		struct invitee *invitee; /* of the first errand to a user; or NULL */
 		bool is_duplicate;
@@ -322,7 +323,7 @@ static bool begin_invitations(struct delivering *d)
 	for (struct errand *p = d->errands; p; p = p->next)
 		if (has_reached_user(p)) {
 			p->invitee = &users[n++];
-			p->invitee->user = p->user;
+			*p->invitee = (struct invitee){ p->user, { p->mailbox, p->guid } };
 		}
 	d->finish.run = take_invitee_results;
 	invitations_apply(d->worker, d->delivery, users, n, &d->finish);
@@ -544,6 +545,8 @@ static void errand_done(struct keeper_wait *w, enum fail class, const struct op_
 		p->mailbox = result->target;
 	else
 		p->why = *why;
+	if (class == FAIL_NONE && result->n > 0 && result->guids)
+		p->guid = result->guids[0];
 	if (class == FAIL_NONE && !is_unchanged)
 		first_copy_expunge(&p->first, worker_user_keeper(p->user_at));
 	if (!is_unchanged || !p->retried || was_supplied(p)) {

@@ -2,8 +2,7 @@
  * commits overlap. */
 #include "node/delivery/invitations.h"
 
-#include "groupware/receive.h"
-#include "ical/itip.h"
+#include "ical/fields.h"
 #include "lib/base/log.h"
 #include "mailbox/users/senders.h"
 #include "node/delivery/delivery_party.h"
@@ -22,8 +21,9 @@ struct inviting {
 	size_t n;
 	atomic_size_t n_begun;
 	struct task *done;
-	struct received_itip message;
-	enum fail result; /* of reading it */
+	struct received_itip message; /* without a source */
+	struct view sender;           /* the key of the local user who has sent it; or empty */
+	enum fail result;             /* of reading it */
 	struct failure why;
 	struct inviting_job {
 		struct job job; /* first: it is cast back */
@@ -53,33 +53,47 @@ static void end_inviting(struct inviting *v)
 	mem_free(v);
 }
 
+/* The recipients. -------------------------------------------------------------------------------------------------- */
+
 /* A refusal is the usual fate of an outsider's invitation, which stays mail. */
-static void note_outcome(const struct inviting *v, struct invitee *to, enum fail f, const struct failure *why)
+static void log_outcome(const struct inviting *v, const struct invitee *to, enum fail f, const struct failure *why,
+			bool waits)
 {
 	struct log_line l;
 
-	if (f == FAIL_NONE)
-		return;
-	if (f == FAIL_LATER)
-		to->result = fail_with(&to->why, f, "the calendar cannot be updated now: %s", why->text);
-	log_begin(&l, f == FAIL_REFUSED || f == FAIL_LOCKED ? LOG_INFO : LOG_WARN, "invitation-not-applied");
+	log_begin(&l, f == FAIL_REFUSED || (waits && f == FAIL_LOCKED) ? LOG_INFO : LOG_WARN, "invitation-not-applied");
 	log_view(&l, "user", to->user);
 	log_text(&l, "error", why->text);
-	log_text(&l, "meaning", "the mail is delivered, and the calendar is unchanged");
+	log_text(&l, "meaning",
+		 waits ? "the mail is delivered, and is applied to the calendar when that is possible"
+		       : "the mail is delivered, and the calendar is unchanged");
 	log_view(&l, "trace", v->delivery->trace_id);
 	log_end(&l);
 }
 
-/* The recipients. -------------------------------------------------------------------------------------------------- */
+static void apply_for_user(const struct inviting *v, struct invitee *to)
+{
+	struct node *n = v->worker->node;
+	struct directory *d = node_directory(n);
+	const struct received_itip m = { v->message.text, v->message.from, receive_source_of(d, to->user, v->sender) };
+	struct failure why = v->why, unnoted;
+	const enum fail f = v->result == FAIL_NONE ? receive_itip(n->host, to->user, &m, &why) : v->result;
+	const bool waits = f != FAIL_NONE && f != FAIL_REFUSED &&
+			   waiting_add(n->host, to->user, &to->mail, &m, &unnoted) == FAIL_NONE;
+
+	directory_unref(&d);
+	if (f == FAIL_LATER && !waits)
+		to->result = fail_with(&to->why, f, "the calendar cannot be updated now: %s", why.text);
+	if (f != FAIL_NONE)
+		log_outcome(v, to, f, &why, waits);
+}
 
 static void apply_for_users(struct job *j)
 {
 	struct inviting *v = ((struct inviting_job *)j)->whole;
-	struct failure why;
 
 	for (size_t i; (i = atomic_fetch_add(&v->n_begun, 1)) < v->n;)
-		note_outcome(v, &v->users[i], receive_itip(v->worker->node->host, v->users[i].user, &v->message, &why),
-			     &why);
+		apply_for_user(v, &v->users[i]);
 }
 
 static void users_applied(struct job *j)
@@ -100,38 +114,33 @@ static bool prove_author(struct inviting *v, struct view mail)
 
 	if (!smtp_authors_read(mail, &v->arena, &authors) || authors.n != 1)
 		return false;
-	v->message.from = authors.at[0];
+	v->message.from = ical_hash_nocase(authors.at[0], 0);
 	dir = node_directory(v->worker->node);
-	if (d->proven && d->account.len > 0 && directory_may_send(dir, d->account, v->message.from, NULL) == FAIL_NONE)
-		v->message.sender = d->account;
+	if (d->proven && d->account.len > 0 && directory_may_send(dir, d->account, authors.at[0], NULL) == FAIL_NONE)
+		v->sender = d->account;
 	directory_unref(&dir);
-	return v->message.sender.len > 0 || d->from_aligned;
+	return v->sender.len > 0 || d->from_aligned;
 }
 
 static void read_invitation(struct job *j)
 {
 	struct inviting *v = ((struct inviting_job *)j)->whole;
 	const struct view mail = view_of(v->delivery->message->at, v->delivery->message->len);
-	struct ical_resource found;
 	struct parse_scope scope;
 
 	v->result = FAIL_NOTFOUND;
 	if (!itip_may_be_in(mail) || !prove_author(v, mail))
 		return;
 	parse_scope_enter(&scope, delivery_party(v->worker->node, v->delivery, &v->arena));
-	v->result = itip_extract(mail, &v->arena, &found, &v->why);
+	v->result = itip_extract(mail, &v->arena, &v->message.text, &v->why);
 	parse_scope_leave(&scope);
-	if (v->result == FAIL_NONE)
-		v->message.text = found.text;
 }
 
 static void invitation_read(struct job *j)
 {
 	struct inviting *v = ((struct inviting_job *)j)->whole;
-	const unsigned n_jobs = v->result != FAIL_NONE ? 0 : v->n < JOBS_MAX ? (unsigned)v->n : JOBS_MAX;
+	const unsigned n_jobs = v->result == FAIL_NOTFOUND ? 0 : v->n < JOBS_MAX ? (unsigned)v->n : JOBS_MAX;
 
-	for (size_t i = 0; i < v->n && v->result == FAIL_LATER; i++)
-		note_outcome(v, &v->users[i], v->result, &v->why);
 	v->n_running = n_jobs;
 	for (unsigned i = 0; i < n_jobs; i++)
 		start_job(v, i, apply_for_users, users_applied);

@@ -2,10 +2,12 @@
  * (RFC 6047).
  *
  * It counts only if its From address is proved: a local user who may send as that address has submitted it, or SPF or
- * DKIM is aligned with it.  Junk and mail with the null reverse path never count. */
+ * DKIM is aligned with it.  Junk and mail with the null reverse path never count.  Mail that cannot be applied now
+ * waits (groupware/waiting.h). */
 #ifndef NODE_DELIVERY_INVITATIONS_H
 #define NODE_DELIVERY_INVITATIONS_H
 
+#include "groupware/waiting.h"
 #include "node/worker.h"
 
 /* False if the mail certainly changes no calendar.  For the event loop: it reads only small messages. */
@@ -13,6 +15,7 @@ bool invitations_may_be_in(const struct smtp_delivery *d);
 
 struct invitee {
 	struct view user;
+	struct delivered_mail mail;
 	enum fail result; /* FAIL_LATER, if a retry may help; otherwise FAIL_NONE, and a failure is logged */
 	struct failure why;
 };

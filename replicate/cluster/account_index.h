@@ -17,7 +17,8 @@ enum account_trait {
 	ACCOUNT_HAS_QUEUE = 1 << 0,
 	ACCOUNT_HAS_PURGES = 1 << 1, /* or a purge level */
 	ACCOUNT_SHARES = 1 << 2,
-	ACCOUNT_SNOOZES = 1 << 4,    /* release 1.1 may have saved bit 3 */
+	ACCOUNT_MEETS = 1 << 3, /* it has the table .meetings; release 1.1 may have saved this bit for others */
+	ACCOUNT_SNOOZES = 1 << 4,
 	ACCOUNT_SEALED = 1 << 5,     /* now, or at an earlier time */
 	ACCOUNT_SUBSCRIBES = 1 << 6, /* to calendars */
 	ACCOUNT_UNREADABLE = 1 << 7, /* such an account is not saved, so the next start reads it */

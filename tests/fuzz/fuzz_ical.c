@@ -5,7 +5,7 @@
 #include "ical/fields.h"
 #include "ical/files.h"
 #include "ical/itip.h"
-#include "ical/merge.h"
+#include "ical/series_merge.h"
 #include "ical/vcard.h"
 #include "ical/zones.h"
 #include "mime/mime.h"
@@ -145,15 +145,72 @@ static bool is_own(void *ctx, struct view address)
 	return view_equal_nocase(address, OWN);
 }
 
-static void apply_message(const struct version *event, struct ical_component *message, const char *sender,
-			  struct arena *arena)
-{
-	struct itip_arrival a = {
-		ical_copy(message, arena), ical_address(ical_find(ical_main(message), sender)), event, { is_own }
-	};
+static const struct itip_party party = { is_own, .address = { (const uint8_t *)"ada@example.org", 15 } };
 
-	if (itip_apply(&a, arena, NULL) == FAIL_NONE)
+static void put_outcome(const struct itip_outcome *outcome, struct arena *arena)
+{
+	struct buf mail;
+
+	buf_init(&mail, SIZE_MAX);
+	for (const struct itip_message *m = outcome->messages; m; m = m->next)
+		(void)itip_put_mail(m, arena, &mail);
+	buf_finish(&mail);
+}
+
+/* `event` may be NULL. */
+static void apply_message(const struct version *event, struct view text, enum itip_source source, struct arena *arena)
+{
+	struct ical_resource messages[ITIP_EVENTS_MAX];
+	struct itip_arrival a = { .source = source, .party = party, .now = FUZZ_NOW_S };
+	size_t n;
+
+	if (itip_split(text, arena, messages, &n, NULL) != FAIL_NONE)
+		return;
+	a.message = messages->root;
+	a.from = ical_who(itip_author(a.message));
+	a.stored = event ? event->resource.root : NULL;
+	a.heard = event ? event->heard : a.heard;
+	if (itip_apply(&a, arena, NULL) == FAIL_NONE && a.result)
 		(void)ical_write(a.result, arena);
+}
+
+/* Either may be NULL. */
+static void plan_change(const struct version *before, const struct version *after, struct arena *arena)
+{
+	struct itip_change c = { before ? before->resource.root : NULL,
+				 after ? ical_copy(after->resource.root, arena) : NULL,
+				 .party = party,
+				 .time = FUZZ_NOW_S,
+				 .now = 0,
+				 .is_stale = after && after->resource.text.len % 2 };
+
+	assert(itip_plan(&c, arena, NULL) == FAIL_NONE);
+	put_outcome(&c.outcome, arena);
+}
+
+static void merge_events(struct version a, struct version b, struct arena *arena)
+{
+	struct itip_merging one = { (struct version[]){ a, b }, 2, .party = party };
+	struct itip_merging other = { (struct version[]){ b, a }, 2, .party = party };
+
+	assert(itip_merge(&one, arena, NULL) == FAIL_NONE && itip_merge(&other, arena, NULL) == FAIL_NONE);
+	assert(view_equal(stored(&one.merge.result, arena), stored(&other.merge.result, arena)));
+	put_outcome(&one.outcome, arena);
+}
+
+static bool is_event(const struct version *v)
+{
+	return v->resource.kind != ICAL_CONTACT;
+}
+
+static void schedule(const struct version *base, struct version *edit, struct arena *arena)
+{
+	apply_message(base, edit->resource.text, ITIP_FROM_COLLEAGUE, arena);
+	apply_message(NULL, edit->resource.text, ITIP_FROM_USER, arena);
+	plan_change(base, edit, arena);
+	plan_change(NULL, edit, arena);
+	plan_change(base, NULL, arena);
+	assert(series_note_edit(base, edit, arena, NULL) == FAIL_NONE);
 }
 
 /* Reads a section as a stored version, or else as an edit of `base`, which may be NULL. */
@@ -181,13 +238,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 	read_as_file(view_sub(input, 0, view_find(input, 0, FUZZ_SEPARATOR)), &arena);
 	if (take_version(&input, NULL, &arena, &base) && take_version(&input, &base, &arena, &a)) {
 		(void)stored(&base, &arena);
-		if (base.resource.kind != ICAL_CONTACT && a.resource.kind != ICAL_CONTACT) {
-			apply_message(&base, a.resource.root, "ORGANIZER", &arena);
-			apply_message(&base, a.resource.root, "ATTENDEE", &arena);
-			apply_message(NULL, a.resource.root, "ORGANIZER", &arena);
-		}
-		if (take_version(&input, &base, &arena, &b))
+		if (is_event(&base) && is_event(&a))
+			schedule(&base, &a, &arena);
+		if (take_version(&input, &base, &arena, &b)) {
 			check_merge(a, b, &arena);
+			if (is_event(&a) && is_event(&b))
+				merge_events(a, b, &arena);
+		}
 	}
 	arena_finish(&arena);
 	return 0;

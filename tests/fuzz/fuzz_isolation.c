@@ -131,10 +131,12 @@ static void read_as_invitation(struct view message, struct arena *arena, struct 
 	const struct ical_window window = { .range = { FUZZ_NOW_S, FUZZ_NOW_S + 30 * ICAL_DAY_S } };
 	struct ical_occurrences found;
 	struct ical_resource event;
+	struct view text;
 
-	if (itip_extract(message, arena, &event, NULL) != FAIL_NONE)
+	if (itip_extract(message, arena, &text, NULL) != FAIL_NONE ||
+	    ical_resource_parse(text, arena, &event, NULL) != FAIL_NONE)
 		return;
-	buf_put(out, event.text);
+	buf_put(out, text);
 	assert(ical_find_occurrences(event.root, &window, arena, &found, NULL) == FAIL_NONE);
 	buf_putc(out, found.is_incomplete);
 	for (size_t i = 0; i < found.n; i++)

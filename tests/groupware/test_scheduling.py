@@ -88,7 +88,7 @@ class Organizing(Office):
         self.bob.answer("budget", "ACCEPTED")
         self.sent()
         self.assertEqual(answers(self.ada.text("budget"), BOB), ["ACCEPTED"])
-        self.bob.change("budget", "END:VEVENT", "BEGIN:VALARM\r\nACTION:AUDIO\r\nTRIGGER:-PT7M\r\nEND:VALARM\r\nEND:VEVENT")
+        self.bob.change("budget", "TRIGGER:-PT15M", "TRIGGER:-PT7M")
         self.ada.change("budget", "END:VEVENT", "CATEGORIES:Mine\r\nEND:VEVENT")
         self.ada.change("budget", "Attic", "Cellar")
         self.sent()
@@ -192,10 +192,10 @@ class Organizing(Office):
                              organizer=f"mailto:{ADA}", attendee=attendee(BOB, "ACCEPTED"))
         self.ada.put(path, text.replace("RRULE", f"EXDATE:{at(4, 9)}\r\nRRULE"))
         self.sent()
-        self.assertEqual(sorted(answers(self.bob.text("daily"), BOB)), ["ACCEPTED", "DECLINED", "NEEDS-ACTION"])
+        self.assertEqual(sorted(answers(self.bob.text("daily"), BOB)), ["ACCEPTED", "NEEDS-ACTION"])
         name = self.bob.find("daily")[0].rpartition("/")[2]
         expanded = self.bob.query(self.bob.calendar, at(1, 0), at(9, 0), expand=True)[name]
-        self.assertEqual(sorted(re.findall(r"DTSTART:(\w+)", expanded)), [at(1, 9), at(2, 9), at(3, 15), at(5, 9)])
+        self.assertEqual(sorted(re.findall(r"DTSTART:(\w+)", expanded)), [at(1, 9), at(3, 15), at(5, 9)])
 
     def test_nothing_is_sent_for_the_client_for_others_or_about_the_past(self):
         text = meeting("by-client", ADA, attendee(GIL, params=";SCHEDULE-AGENT=CLIENT"))
@@ -210,12 +210,15 @@ class Organizing(Office):
         self.ada.delete(self.ada.find("unanswered")[0], {"Schedule-Reply": "F"})
         self.assertEqual(self.sent(), [])
 
-    def test_a_malformed_attendee_or_too_many_are_refused_with_the_cause(self):
-        for attendees, cause in ((["gil at good.example"], b"gil at good.example has no valid mail address"),
-                                 ([GIL, "x@good.example>, <y@good.example"], b"no valid mail address"),
-                                 ([f"a{i}@good.example" for i in range(501)], b"at most 500 attendees")):
-            self.assertIn(cause, self.ada.add(meeting("refused", ADA, *attendees), check=False).expect(403).body)
-        self.assertEqual((self.sent(), self.ada.find("refused")), ([], None))
+    def test_a_malformed_attendee_or_too_many_do_not_cost_the_event(self):
+        for uid, attendees, status, cause, reached in (
+                ("spaced", ["gil at good.example"], "3.7", "gil at good.example: this is no valid mail address", []),
+                ("smuggled", [GIL, "x@good.example>, <y@good.example"], "3.7", "no valid mail address", [(GIL, "REQUEST")]),
+                ("crowded", [f"a{i}@good.example" for i in range(501)], "5.3", "at most 500 attendees", [])):
+            self.ada.add(meeting(uid, ADA, *attendees))
+            self.assertEqual(self.methods(), reached)
+            self.assertIn(f"SCHEDULE-STATUS={status}:mailto:{attendees[-1]}", self.ada.text(uid))
+            self.assertIn(cause, self.ada.mail_text(f"Not sent: {uid}"))
 
     def test_an_address_in_utf8_is_sent_with_smtputf8(self):
         self.ada.add(meeting("umlaut", ADA, "jürgen@good.example"))
@@ -258,8 +261,13 @@ class Organizing(Office):
         self.assertEqual((mail["From"], mail["Sender"]), (f"<{boss.address}>", f"<{BOB}>"))
         self.assertIsNotNone(boss.find("on-behalf", calendar))
         self.node.cli("user", "suspend", boss.address)
-        refusal = self.bob.add(meeting("too-late", boss.address, GIL), shared, check=False)
-        self.assertIn(b"is suspended", refusal.expect(403).body)
+        self.bob.add(meeting("too-late", boss.address, GIL), shared)
+        self.assertEqual(self.sent(), [])
+        self.assertIn("is suspended", self.bob.mail_text("Not sent: too-late"))
+        self.node.cli("user", "resume", boss.address)
+        self.bob.put(*self.bob.find("too-late", shared))
+        self.assertEqual(self.methods(), [(GIL, "REQUEST")])
+        self.assertNotIn("SCHEDULE-STATUS", self.bob.find("too-late", shared)[1])
 
     def test_a_member_s_meeting_in_a_team_s_calendar_becomes_the_team_s(self):
         team = "sales@example.org"
@@ -366,7 +374,7 @@ class Organizing(Office):
         self.ada.change("afresh", "Attic", "Cellar")
         self.sent()
         for each in heir.address, member.address, to_user:
-            self.assertCountEqual(self.node.names(each).values(), ["Invitation: afresh", "Updated invitation: afresh"])
+            self.assertCountEqual(self.node.names(each).values(), ["Invitation: afresh", "Updated invitation: afresh (new location)"])
 
     def test_a_subaddress_or_an_alias_domain_leads_no_meeting_to_the_next_user_of_an_address(self):
         self.node.cli("domain", "add", "example.info", "--alias-of", "example.org")
@@ -398,7 +406,7 @@ class Organizing(Office):
         self.ada.change("handed-over", "Attic", "Cellar")
         for each in "faye@example.org", deputy.address, other.address:
             until(f"{each} has the update",
-                  lambda each=each: "Updated invitation: handed-over" in self.node.names(each).values())
+                  lambda each=each: "Updated invitation: handed-over (new location)" in self.node.names(each).values())
 
     def test_the_sending_limit_holds_invitations(self):
         eager = self.person("eager")
@@ -472,6 +480,8 @@ class Attending(Office):
         self.sent()
         self.assertEqual((who.subjects("no-space"), who.etags(who.calendar)), (["Invitation: no-space"], {}))
         self.assertRegex(self.node.log(), f"warn.*invitation-not-applied.*{who.address}")
+        self.node.cli("user", "set", who.address, "--messages", "40")
+        self.assertIsNotNone(who.find("no-space"))
 
     def test_an_invitation_behind_a_large_attachment_is_found(self):
         part = invitations.encoded("text/calendar", "7bit", with_method(meeting("large", BOB, CLEO), "REQUEST").encode())
@@ -505,13 +515,15 @@ class FreeBusy(Office):
         who.add(event("holiday", dtstart=at(1, 12), dtend=at(1, 13)),
                 who.mkcalendar("holidays", "<C:schedule-calendar-transp><C:transparent/></C:schedule-calendar-transp>"))
         self.node.cli("domain", "add", "other.example")
-        self.node.cli("alias", "set", "pair@example.org", "--members", f"{who.address},{BOB}")
         stranger, idle = self.person("sam@other.example"), self.cluster.add_user("idle@example.org")
+        self.node.cli("alias", "set", "pair@example.org", "--members", f"{who.address},{idle}")
         expected = [("BUSY", at(1, 0), at(1, 2)), ("BUSY-TENTATIVE", at(1, 4), at(1, 5)),
                     ("BUSY-TENTATIVE", at(1, 8), at(1, 9)), ("BUSY", at(1, 10), at(1, 11)), ("BUSY", at(1, 22), at(2, 0))]
-        unknown = (GIL, "nobody@example.org", "pair@example.org", stranger.address)
+        unknown = (GIL, "nobody@example.org", stranger.address)
         self.assertEqual(self.ada.free_busy(at(1, 0), at(2, 0), who.address, idle, *unknown),
                          {who.address: ("2.0", expected), idle: ("2.0", []), **dict.fromkeys(unknown, ("3.7", []))})
+        self.assertEqual(self.ada.free_busy(at(1, 0), at(2, 0), "pair@example.org")["pair@example.org"], ("2.0", expected))
+        self.assertEqual(self.ada.free_busy(at(1, 6), at(1, 12), who.address, mask="m10")[who.address], ("2.0", expected[2:3]))
         self.assertEqual(stranger.free_busy(at(1, 0), at(2, 0), who.address), {who.address: ("3.7", [])})
 
 
@@ -550,8 +562,18 @@ class Rooms(Office):
         self.assertEqual(self.book(self.ada, "older", day=20, rrule="FREQ=DAILY;COUNT=2"), ["ACCEPTED"])
         self.assertEqual(self.book(self.bob, "newer", day=22), ["ACCEPTED"])
         self.ada.change("older", "COUNT=2", "COUNT=3")
-        until("the room declines", lambda: answers(self.ada.text("older"), ROOM) == ["DECLINED"])
+        until("the room declines the new date alone",
+              lambda: answers(self.ada.text("older"), ROOM) == ["DECLINED", "ACCEPTED", "ACCEPTED"])
+        self.assertIn(f"The room is taken on {YEAR}-07-22.", self.ada.mail_text("Declined: older"))
         self.assertEqual(self.bob.subjects("newer"), ["Accepted: newer"])
+
+    def test_a_room_is_asked_again_when_the_meeting_is_saved(self):
+        self.book(self.bob, "blocker", day=15)
+        self.assertEqual(self.book(self.ada, "hopeful", day=15), ["DECLINED"])
+        self.bob.delete(self.bob.find("blocker")[0])
+        self.sent()
+        self.ada.put(*self.ada.find("hopeful"))
+        until("the room accepts", lambda: answers(self.ada.text("hopeful"), ROOM) == ["ACCEPTED"])
 
     def test_a_moved_occurrence_is_answered_by_itself(self):
         self.book(self.bob, "in-the-way", day=26, hour=15)

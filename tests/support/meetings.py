@@ -102,13 +102,22 @@ class Person(Dav):
         return self.put(path, answered(text, self.address, answer))
 
     def subjects(self, word):
-        """The subjects in INBOX that end with the word, in the order of their arrival."""
-        return [subject for _, subject in sorted(self.node.names(self.address).items()) if subject.endswith(word)]
+        """The subjects in INBOX that end with the word, in the order of their arrival, without what they say has changed."""
+        subjects = (subject.partition(" (")[0] for _, subject in sorted(self.node.names(self.address).items()))
+        return [subject for subject in subjects if subject.endswith(word)]
 
-    def free_busy(self, start, end, *addresses):
+    def mail_text(self, subject):
+        """The text of the first message in INBOX with that subject."""
+        uid = until(f"there is mail about {subject}",
+                    lambda: next((uid for uid, each in sorted(self.node.names(self.address).items()) if each == subject), None))
+        with self.node.reading(self.address) as client:
+            octets = client.uid("FETCH", str(uid), "BODY.PEEK[]")[1][0][1]
+        return email.message_from_bytes(octets, policy=email.policy.default).get_body("plain").get_content()
+
+    def free_busy(self, start, end, *addresses, mask=None):
         """Returns {address: (status code, [(FBTYPE, start, end), …])}."""
         request = event("free-busy", "VFREEBUSY", dtstart=start, dtend=end, summary=None, organizer=f"mailto:{self.address}",
-                        attendee=[f"mailto:{address}" for address in addresses])
+                        attendee=[f"mailto:{address}" for address in addresses], x_calendarserver_mask_uid=mask)
         outbox = self.propfind(self.principal, "C:schedule-outbox-URL")[self.principal].text("C:schedule-outbox-URL/D:href")
         answer = self.request("POST", outbox, with_method(request, "REQUEST"), {"Content-Type": "text/calendar"})
         return {each.findtext("C:recipient/D:href", "", NAMESPACES).removeprefix("mailto:"):

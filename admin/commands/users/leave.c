@@ -4,6 +4,7 @@
 #include "admin/commands/users/absence.h"
 #include "admin/commands/users/leave_laptops.h"
 #include "admin/commands/users/reference_notes.h"
+#include "groupware/schedule.h"
 #include "lib/base/json_get.h"
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/passkeys.h"
@@ -121,6 +122,26 @@ static void set_absence(struct leaving *l)
 		l->has_failed = true;
 }
 
+static void tell_of_meetings(struct leaving *l)
+{
+	struct groupware_account *a = NULL;
+	struct failure why;
+	size_t n = 0;
+	enum fail f = groupware_open(l->ctx->host, &(struct groupware_access){ l->user.name, l->user.name }, &a, &why);
+
+	if (f == FAIL_NONE)
+		f = schedule_count_meetings(a, &n, &why);
+	groupware_close(&a);
+	if (f != FAIL_NONE)
+		command_out(l->ctx, "note: the meetings that %s organizes were not counted: %s\n", l->address,
+			    why.text);
+	else if (n > 0)
+		command_out(l->ctx, "note: %s organizes %zu coming meeting%s, which %s can change or cancel\n",
+			    l->address, n, n == 1 ? "" : "s",
+			    l->successor.record ? arena_str(&l->arena, l->successor.address)
+						: "a delegate (--old-mail)");
+}
+
 static int leave(struct leaving *l)
 {
 	l->address = arena_str(&l->arena, l->user.address);
@@ -132,6 +153,7 @@ static int leave(struct leaving *l)
 		STEP(l, "delegate", "add", "--", l->address, arena_str(&l->arena, l->successor.address));
 	if (has_absence(l->args))
 		set_absence(l);
+	tell_of_meetings(l);
 	reference_notes_print(l->ctx, l->directory, l->user.name, USER_LEFT);
 	return l->has_failed ? COMMAND_FAILED : COMMAND_DONE;
 }

@@ -1,13 +1,15 @@
 /* Versions and their merge: ical/version.h and merge.h.  Every merge is made in all orders. */
 #include "tests/unit/ical_help.h"
 
-#include "ical/merge.h"
+#include "ical/itip.h"
+#include "ical/series_merge.h"
 
 #include "lib/base/banned.h"
 
 #define NINE          "DTSTART:20270104T090000Z\nDTEND:20270104T100000Z\n"
 #define NOON          "DTSTART:20270104T120000Z\nDTEND:20270104T130000Z\n"
 #define SERIES        NINE "RRULE:FREQ=DAILY\n"
+#define BY_ADA        "ORGANIZER:mailto:ada@example.org\n"
 #define GUEST(who, a) "ATTENDEE;PARTSTAT=" a ":mailto:" who "@example.org\n"
 
 static int64_t now = 1800000000; /* each edit is newer than the one before */
@@ -36,8 +38,10 @@ static struct version *read_back(const struct version *v)
 static struct version *edit(const struct version *before, const char *text)
 {
 	const struct ical_resource r = resource_of(text);
-	const struct version v = version_edit(before, VIEW("u.ics"), &r, version_next_stamp(before, ++now, 7), &arena);
+	struct version v = version_edit(before, VIEW("u.ics"), &r, version_next_stamp(before, ++now, 7), &arena);
 
+	if (before && r.kind != ICAL_CONTACT)
+		assert_int_equal(series_note_edit(before, &v, &arena, NULL), FAIL_NONE);
 	return read_back(&v);
 }
 
@@ -47,13 +51,25 @@ struct merged {
 	bool is_mixed;
 };
 
+static bool is_adas(void *ctx, struct view address)
+{
+	(void)ctx;
+	return view_equal(address, VIEW("ada@example.org"));
+}
+
+/* The meetings are over, so nobody is told of a merge. */
 static struct merged merge_in_order(struct version *versions, size_t n)
 {
+	struct itip_merging events = { versions, n, .party = { is_adas }, .now = ICAL_TIME_MAX };
 	struct version_merge m;
 	struct view losses;
 	struct buf b;
 
-	version_merge(versions, n, &arena, &m);
+	if (versions->resource.kind == ICAL_CONTACT)
+		version_merge(versions, n, &arena, &events.merge);
+	else
+		assert_int_equal(itip_merge(&events, &arena, NULL), FAIL_NONE);
+	m = events.merge;
 	buf_init(&b, SIZE_MAX);
 	for (size_t i = 0; i < n; i++)
 		buf_printf(&b, "%.*s|", VIEW_FMT(m.losses[i]));
@@ -198,9 +214,9 @@ static void bookkeeping_never_conflicts_and_the_highest_sequence_holds(void **st
 
 static void each_attendee_is_a_field(void **state)
 {
-	const struct merged m = merge_edits(EVENT(NINE GUEST("a", "NEEDS-ACTION") GUEST("b", "NEEDS-ACTION")),
-					    EVENT(NINE GUEST("a", "ACCEPTED") GUEST("b", "NEEDS-ACTION")),
-					    EVENT(NINE GUEST("a", "NEEDS-ACTION") GUEST("b", "DECLINED")));
+	const struct merged m = merge_edits(EVENT(NINE BY_ADA GUEST("a", "NEEDS-ACTION") GUEST("b", "NEEDS-ACTION")),
+					    EVENT(NINE BY_ADA GUEST("a", "ACCEPTED") GUEST("b", "NEEDS-ACTION")),
+					    EVENT(NINE BY_ADA GUEST("a", "NEEDS-ACTION") GUEST("b", "DECLINED")));
 
 	(void)state;
 	assert_has(m.text, "ACCEPTED:mailto:a@");
@@ -210,8 +226,9 @@ static void each_attendee_is_a_field(void **state)
 
 static void a_removed_attendee_stays_removed_and_a_new_one_stays(void **state)
 {
-	const char *base = EVENT(NINE GUEST("hall", "ACCEPTED")), *moved = EVENT(NOON GUEST("hall", "NEEDS-ACTION"));
-	const char *replaced = EVENT(NINE GUEST("attic", "NEEDS-ACTION"));
+	const char *base = EVENT(NINE BY_ADA GUEST("hall", "ACCEPTED")),
+		   *moved = EVENT(NOON BY_ADA GUEST("hall", "NEEDS-ACTION"));
+	const char *replaced = EVENT(NINE BY_ADA GUEST("attic", "NEEDS-ACTION"));
 	const struct merged both[] = { merge_edits(base, moved, replaced), merge_edits(base, replaced, moved) };
 
 	(void)state;
@@ -225,9 +242,9 @@ static void a_removed_attendee_stays_removed_and_a_new_one_stays(void **state)
 
 static void an_answer_for_a_time_that_lost_is_reset_and_stays_so(void **state)
 {
-	const struct version *base = edit(NULL, EVENT(NINE GUEST("a", "NEEDS-ACTION")));
-	const struct version *moved = edit(base, EVENT(NOON GUEST("a", "NEEDS-ACTION")));
-	const struct version *answered = edit(base, EVENT(NINE GUEST("a", "ACCEPTED")));
+	const struct version *base = edit(NULL, EVENT(NINE BY_ADA GUEST("a", "NEEDS-ACTION")));
+	const struct version *moved = edit(base, EVENT(NOON BY_ADA GUEST("a", "NEEDS-ACTION")));
+	const struct version *answered = edit(base, EVENT(NINE BY_ADA GUEST("a", "ACCEPTED")));
 	const struct merged m = merge(moved, answered, NULL);
 
 	(void)state;
@@ -246,19 +263,58 @@ static void each_exception_is_a_field(void **state)
 
 	(void)state;
 	assert_lacks(m.text, "20270105");
-	assert_has(m.text, "EXDATE:20270107T090000Z\r\nEXDATE:20270106T090000Z\r\n");
+	assert_has(m.text, "EXDATE:20270106T090000Z\r\nEXDATE:20270107T090000Z\r\n");
 	assert_has(m.text, "SUMMARY:ten");
 	assert_has(m.text, "SUMMARY:eleven");
 	assert_text(m.losses, "||");
 }
 
-static void an_exception_to_a_time_that_lost_is_named(void **state)
+#define TUESDAYS  "DTSTART:20270105T090000Z\nDURATION:PT1H\nRRULE:FREQ=WEEKLY;COUNT=4\n"
+#define THURSDAYS "DTSTART:20270107T140000Z\nDURATION:PT1H\nRRULE:FREQ=WEEKLY;COUNT=4\n"
+#define THIRD(title)                                                                                                   \
+	VEVENT("RECURRENCE-ID:20270119T090000Z\nDTSTART:20270119T090000Z\nDURATION:PT1H\nSUMMARY:" title "\n")
+
+static void exceptions_move_with_their_series(void **state)
 {
-	const struct merged m =
-		merge_edits(EVENT(SERIES), EVENT(SERIES "EXDATE:20270105T090000Z\n"), EVENT(NOON "RRULE:FREQ=DAILY\n"));
+	const char *changed = CALENDAR(VEVENT(TUESDAYS "EXDATE:20270112T090000Z\n") THIRD("own"));
+	const struct merged both[] = { merge_edits(EVENT(TUESDAYS), changed, EVENT(THURSDAYS)),
+				       merge_edits(EVENT(TUESDAYS), EVENT(THURSDAYS), changed) };
 
 	(void)state;
-	assert_text(m.losses, "|EXDATE|");
+	for (size_t i = 0; i < 2; i++) {
+		assert_has(both[i].text, "EXDATE:20270114T140000Z");
+		assert_has(both[i].text, "SUMMARY:own\r\nRECURRENCE-ID:20270121T140000Z\r\nDTSTART:20270121T140000Z");
+		assert_lacks(both[i].text, "T090000Z");
+		assert_text(both[i].losses, "||");
+	}
+}
+
+static void a_changed_date_that_the_series_has_lost_is_named(void **state)
+{
+	const struct merged m =
+		merge_edits(EVENT(TUESDAYS), CALENDAR(VEVENT(TUESDAYS) THIRD("own")),
+			    EVENT("DTSTART:20270105T090000Z\nDURATION:PT1H\nRRULE:FREQ=WEEKLY;COUNT=2\n"));
+
+	(void)state;
+	assert_lacks(m.text, "own");
+	assert_text(m.losses, "|VEVENT|");
+}
+
+static void another_spelling_of_a_time_beats_no_edit(void **state)
+{
+	const char *rewritten = CALENDAR(
+		VEVENT("DTSTART:20270105T090000Z\nDTEND:20270105T100000Z\nRRULE:FREQ=WEEKLY;COUNT=4;BYDAY=TU\n") VEVENT(
+			"RECURRENCE-ID;TZID=Europe/Berlin:20270119T100000\nDTSTART:20270119T090000Z\nDURATION:PT60M\nSUMMARY:old\n"));
+	const char *base = CALENDAR(VEVENT(TUESDAYS) THIRD("old"));
+	const struct merged retitled = merge_edits(base, CALENDAR(VEVENT(TUESDAYS) THIRD("new")), rewritten);
+	const struct merged moved = merge_edits(base, EVENT(THURSDAYS), rewritten);
+
+	(void)state;
+	assert_has(retitled.text, "SUMMARY:new");
+	assert_lacks(retitled.text, "SUMMARY:old");
+	assert_text(retitled.losses, "||");
+	assert_has(moved.text, "DTSTART:20270107T140000Z");
+	assert_text(moved.losses, "||");
 }
 
 static void a_vcard_group_is_one_field(void **state)
@@ -342,7 +398,9 @@ int main(void)
 		cmocka_unit_test(a_removed_attendee_stays_removed_and_a_new_one_stays),
 		cmocka_unit_test(an_answer_for_a_time_that_lost_is_reset_and_stays_so),
 		cmocka_unit_test(each_exception_is_a_field),
-		cmocka_unit_test(an_exception_to_a_time_that_lost_is_named),
+		cmocka_unit_test(exceptions_move_with_their_series),
+		cmocka_unit_test(a_changed_date_that_the_series_has_lost_is_named),
+		cmocka_unit_test(another_spelling_of_a_time_beats_no_edit),
 		cmocka_unit_test(a_vcard_group_is_one_field),
 		cmocka_unit_test(new_groups_with_one_name_both_stay),
 		cmocka_unit_test(versions_without_a_common_past_are_united),

@@ -1,0 +1,413 @@
+/* ical/answers.c - answers in a ledger (answers.h).
+ *
+ * An entry's value is, from the top: the time of the answer (34 bits), the SEQUENCE that it answers (22), a count that
+ * orders answers within one second (4), and the answer plus 1 (4). */
+#include "ical/answers.h"
+
+#include "ical/fields.h"
+#include "ical/itip.h"
+#include "ical/owners.h"
+
+#include "lib/base/banned.h"
+
+#define ANSWER_MASK    0xfu
+#define NEXT_IN_SECOND 0x10u
+#define SEQUENCE_SHIFT 8u
+#define SEQUENCE_MASK  ((1u << 22) - 1)
+#define TIME_SHIFT     30u
+
+#define WHO_NOBODY 1u /* the key with which a time's `since` is stored, plus 1 */
+
+/* A date that differs from its series in answers needs an override.  One edit may cause this many; ours. */
+#define SINGLED_OUT_MAX       100u
+#define SINGLED_OUT_LINES_MAX 4000u /* of attendees */
+
+static const char *const names[] = { "NEEDS-ACTION", "ACCEPTED",   "TENTATIVE", "DELEGATED",
+				     "COMPLETED",    "IN-PROCESS", "DECLINED" };
+
+enum partstat partstat_of(const struct ical_line *attendee)
+{
+	const struct view answer = itip_answer(attendee);
+
+	for (enum partstat p = 0; p < PARTSTAT_DELETED; p++)
+		if (ical_is(answer, names[p]))
+			return p;
+	return PARTSTAT_NEEDS_ACTION;
+}
+
+struct view partstat_name(enum partstat answer)
+{
+	return view_str(names[partstat_shown(answer)]);
+}
+
+struct answers answers_of(struct ledger *ledger, struct meeting *m)
+{
+	struct answers a = { ledger, m };
+	uint64_t value;
+	int64_t start;
+	size_t n = 0;
+
+	for (size_t at = 0; ledger_next(ledger, FACT_FORMER_START, &at, &start, &value);)
+		n++;
+	a.former_starts = arena_room(m->arena, (n + 1) * sizeof(a.former_starts[0]));
+	for (size_t at = 0; ledger_next(ledger, FACT_FORMER_START, &at, &start, &value);)
+		a.former_starts[a.n_former_starts++] = start;
+	return a;
+}
+
+static uint64_t key_of(uint64_t who, int64_t id, struct ical_span span)
+{
+	return ical_hash_numbers((uint64_t)id, (uint64_t)span.from, (uint64_t)span.to, who) >> 1; /* unlike any fact */
+}
+
+/* Times. ----------------------------------------------------------------------------------------------------------- */
+
+static bool has_own_since(const struct answers *a, const struct meeting_date *d)
+{
+	return ledger_get(a->ledger, key_of(WHO_NOBODY, d->id, d->span)) > 0;
+}
+
+uint32_t answers_since(const struct answers *a, const struct meeting_date *d)
+{
+	const struct meeting_date *from = a->m->recurs && has_own_since(a, d) ? d : a->m->series;
+	const uint64_t value = ledger_get(a->ledger, key_of(WHO_NOBODY, from->id, from->span));
+
+	return value > 0 ? (uint32_t)(value - 1) : 0;
+}
+
+static bool has_own_time(const struct meeting_date *d)
+{
+	return !d->parent || !meeting_same_span(d->span, d->regular.span);
+}
+
+/* The series comes first, since most dates need no entry. */
+static void set_since(struct answers *a, const struct meeting_date *d, uint32_t sequence)
+{
+	if (has_own_time(d) || (a->m->recurs && answers_since(a, d) != sequence))
+		(void)ledger_raise(a->ledger, key_of(WHO_NOBODY, d->id, d->span), (uint64_t)sequence + 1);
+}
+
+void answers_register(struct answers *a)
+{
+	MEETING_EACH(d, a->m)
+	if (has_own_time(d) && !has_own_since(a, d))
+		set_since(a, d, ical_sequence(d->part->c));
+}
+
+void answers_register_since(struct answers *a, uint32_t sequence)
+{
+	MEETING_EACH(d, a->m)
+	if (has_own_time(d) && !has_own_since(a, d))
+		set_since(a, d, sequence);
+}
+
+struct rule_change {
+	size_t n_kept, n_added;
+};
+
+/* True if the owner's own deletion is why `before` lacks the date. */
+static bool is_deleted(const struct answers *a, const struct meeting_date *d)
+{
+	return (ledger_get(a->ledger, key_of(WHO_SELF, d->id, d->span)) & ANSWER_MASK) == PARTSTAT_DELETED + 1;
+}
+
+static struct rule_change compare_rules(const struct answers *a, const struct meeting *before)
+{
+	struct rule_change change = { 0 };
+
+	MEETING_EACH_DATE(d, a->m)
+	{
+		const struct meeting_date *was = meeting_find(before, d->id);
+		const bool is_kept = was && was->parent && meeting_same_span(was->regular.span, d->regular.span) &&
+				     (!was->is_gone || is_deleted(a, d));
+
+		change.n_kept += is_kept;
+		change.n_added += !is_kept && d->parent && d->id <= before->horizon;
+	}
+	return change;
+}
+
+void answers_keep_series(struct answers *a, const struct meeting *before)
+{
+	const struct ical_span was = before->series->span;
+
+	if (meeting_same_span(a->m->series->span, was) || compare_rules(a, before).n_kept == 0)
+		return;
+	(void)ledger_raise(a->ledger, ledger_key(FACT_FORMER_START, was.from), 1);
+	*a = answers_of(a->ledger, a->m);
+}
+
+/* If a series gets more dates, either the new or the old ones must differ from its master.  Clients ask their user to
+ * answer the master, so a longer rule has the old ones differ.  Sets *keeps_old if those are few enough. */
+static bool is_series_new(const struct answers *a, const struct meeting *before, bool *keeps_old)
+{
+	const struct rule_change change = compare_rules(a, before);
+	const size_t for_lines = SINGLED_OUT_LINES_MAX / (a->m->series->part->n_guests + 1);
+	const size_t most = for_lines < SINGLED_OUT_MAX ? for_lines : SINGLED_OUT_MAX;
+
+	*keeps_old = change.n_kept <= most;
+	if (before->series->is_gone)
+		return true;
+	if (change.n_kept == 0)
+		return change.n_added > 0 || !meeting_same_span(a->m->series->span, before->series->span);
+	return change.n_added > most ||
+	       (change.n_added > 0 && *keeps_old &&
+		ical_hash_lines(a->m->series->part->c, "RRULE") != ical_hash_lines(before->series->part->c, "RRULE"));
+}
+
+static uint32_t carry_since(const struct answers *a, const struct answers *before, const struct meeting_date *d,
+			    uint32_t sequence)
+{
+	const struct meeting_date *was = meeting_find_kept(before->m, d->id);
+
+	if (was && meeting_same_span(was->span, d->span))
+		return answers_since(before, was);
+	if (is_deleted(a, d) || (!was && d->id > before->m->horizon && !has_own_time(d)))
+		return answers_since(before, d);
+	return sequence;
+}
+
+void answers_reschedule(struct answers *a, const struct answers *before, uint32_t sequence)
+{
+	struct meeting *m = a->m;
+	uint32_t *since = arena_room(m->arena, (size_t)(m->end - m->series) * sizeof(since[0]));
+	bool keeps_old = true;
+	const bool is_new = !m->series->is_gone && is_series_new(a, before->m, &keeps_old);
+
+	since[0] = is_new ? sequence : answers_since(before, before->m->series);
+	MEETING_EACH_DATE(d, m)
+	since[d - m->series] =
+		is_new && !keeps_old && meeting_is_plain(d) ? sequence : carry_since(a, before, d, sequence);
+	MEETING_EACH(d, m)
+	set_since(a, d, since[d - m->series]);
+	answers_keep_series(a, before->m);
+}
+
+static void add_since(const struct answers *a, const struct meeting_date *d, struct ical_component *instance)
+{
+	char text[16];
+
+	(void)snprintf(text, sizeof(text), "%u", answers_since(a, d));
+	(void)ical_add(instance, TIME_SEQUENCE_NAME, arena_copy(a->m->arena, view_str(text)), a->m->arena);
+}
+
+void answers_put_since(const struct answers *a, const struct meeting_date *d, struct ical_component *instance)
+{
+	ical_remove(instance, TIME_SEQUENCE_NAME);
+	add_since(a, d, instance);
+	if (d != a->m->series)
+		return;
+	MEETING_EACH_DATE(date, a->m)
+	if (!meeting_has_instance(date) && answers_since(a, date) != answers_since(a, d)) {
+		add_since(a, date, instance);
+		ical_set_param(instance->last_line, "X-DATE", ical_utc_write(date->id, a->m->arena), a->m->arena);
+	}
+}
+
+static uint32_t read_since(const struct ical_line *l)
+{
+	uint64_t n = 0;
+
+	(void)view_decimal(l ? l->value : VIEW_NONE, UINT32_MAX, &n);
+	return (uint32_t)n;
+}
+
+void answers_take_since(struct answers *a)
+{
+	struct meeting *m = a->m;
+	const struct ical_line **said =
+		arena_alloc(m->arena, (size_t)(m->end - m->series) * sizeof(struct ical_line *));
+	struct ical_time id;
+
+	MEETING_EACH(d, m)
+	said[d - m->series] = meeting_has_instance(d) ? ical_find(d->part->c, TIME_SEQUENCE_NAME) : said[0];
+	for (const struct ical_line *l = said[0]; l; l = ical_next(l->next, TIME_SEQUENCE_NAME))
+		if (ical_time_parse(ical_param(l, "X-DATE"), &id) && id.wall > MEETING_SERIES &&
+		    meeting_find(m, id.wall))
+			said[meeting_find(m, id.wall) - m->series] = l;
+	MEETING_EACH(d, m)
+	if (said[d - m->series])
+		set_since(a, d, read_since(said[d - m->series]));
+}
+
+/* Entries. --------------------------------------------------------------------------------------------------------- */
+
+static uint32_t capped(uint32_t sequence)
+{
+	return sequence < SEQUENCE_MASK ? sequence : SEQUENCE_MASK;
+}
+
+static uint64_t make_entry(uint64_t time, uint32_t sequence, enum partstat answer)
+{
+	return time << TIME_SHIFT | (uint64_t)capped(sequence) << SEQUENCE_SHIFT | (answer + 1);
+}
+
+static enum partstat answer_in(uint64_t entry)
+{
+	const unsigned stored = entry & ANSWER_MASK;
+
+	return stored > 0 && stored <= PARTSTAT_DELETED + 1 ? (enum partstat)(stored - 1) : PARTSTAT_NEEDS_ACTION;
+}
+
+static uint32_t sequence_in(uint64_t entry)
+{
+	return entry >> SEQUENCE_SHIFT & SEQUENCE_MASK;
+}
+
+/* (A2) Returns 0 for an entry that does not count. */
+static uint64_t if_valid(uint64_t entry, uint32_t since)
+{
+	return sequence_in(entry) >= capped(since) ? entry : 0;
+}
+
+static uint64_t find_series_entry(const struct answers *a, uint64_t who)
+{
+	const struct ical_span span = a->m->series->span;
+	uint64_t newest = ledger_get(a->ledger, key_of(who, MEETING_SERIES, span));
+
+	for (size_t i = 0; i < a->n_former_starts; i++) {
+		const struct ical_span former = { a->former_starts[i], a->former_starts[i] + span.to - span.from };
+		const uint64_t entry = ledger_get(a->ledger, key_of(who, MEETING_SERIES, former));
+
+		newest = entry > newest ? entry : newest;
+	}
+	return newest;
+}
+
+/* (A3) */
+static uint64_t find_entry(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	const uint32_t since = answers_since(a, d);
+	const uint64_t series = if_valid(find_series_entry(a, who), since);
+	uint64_t own = 0;
+
+	if (d != a->m->series && a->m->recurs)
+		own = if_valid(ledger_get(a->ledger, key_of(who, d->id, d->span)), since);
+	if (!own && d->parent && d->parent->is_range)
+		own = if_valid(ledger_get(a->ledger, key_of(who, d->parent->id, d->parent->span)), since);
+	if (own && series >> TIME_SHIFT > own >> TIME_SHIFT && partstat_shown(answer_in(series)) == PARTSTAT_DECLINED)
+		return answer_in(own) == PARTSTAT_DELETED ? own : series;
+	return own ? own : series;
+}
+
+enum partstat answers_get(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	return answer_in(find_entry(a, who, d));
+}
+
+/* Returns an entry that replaces `old`, and hardly any other. */
+static uint64_t entry_after(uint64_t old, uint32_t sequence, enum partstat answer)
+{
+	const uint64_t next = make_entry(old >> TIME_SHIFT, sequence, answer);
+
+	if (sequence_in(next) > sequence_in(old) || !old)
+		return next;
+	if ((old & 0xff) < 0xff - ANSWER_MASK)
+		return (old & ~(uint64_t)ANSWER_MASK) + NEXT_IN_SECOND + answer + 1;
+	return make_entry((old >> TIME_SHIFT) + 1, sequence_in(old), answer);
+}
+
+/* Within one second, the answer that arrives later holds.  An answer that counts is never hidden by one that does not.
+ */
+void answers_put(struct answers *a, uint64_t who, const struct meeting_date *d, enum partstat answer, uint64_t rank)
+{
+	const uint64_t key = key_of(who, d->id, d->span), old = ledger_get(a->ledger, key);
+	const uint32_t since = answers_since(a, d);
+	uint64_t entry = make_entry((uint64_t)rank_time(rank), rank_sequence(rank), answer);
+	const bool is_tie = old >> SEQUENCE_SHIFT == entry >> SEQUENCE_SHIFT && answer_in(old) != answer;
+
+	if (if_valid(old, since) && !if_valid(entry, since))
+		return;
+	if (is_tie || (entry < old && !if_valid(old, since) && if_valid(entry, since)))
+		entry = entry_after(old, rank_sequence(rank), answer);
+	(void)ledger_raise(a->ledger, key, entry);
+}
+
+void answers_impose(struct answers *a, uint64_t who, const struct meeting_date *d, enum partstat answer)
+{
+	const uint64_t key = key_of(who, d->id, d->span), own = ledger_get(a->ledger, key);
+	const uint64_t current = find_entry(a, who, d);
+
+	(void)ledger_raise(a->ledger, key, entry_after(own > current ? own : current, answers_since(a, d), answer));
+}
+
+/* Texts. ----------------------------------------------------------------------------------------------------------- */
+
+void answers_seed(struct answers *a, uint64_t who)
+{
+	MEETING_EACH(d, a->m)
+	{
+		const struct meeting_guest *g = meeting_has_instance(d) ? meeting_find_guest(d->part, who) : NULL;
+
+		if (g && partstat_of(g->line) != partstat_shown(answers_get(a, who, d)))
+			answers_impose(a, who, d, partstat_of(g->line));
+	}
+}
+
+void answers_seed_all(struct answers *a)
+{
+	size_t n;
+	const struct meeting_guest *all = meeting_list_guests(a->m, a->m, &n);
+
+	answers_register(a);
+	for (size_t i = 0; i < n && n <= ITIP_ATTENDEES_MAX; i++)
+		answers_seed(a, all[i].who);
+}
+
+static void write_answer(struct meeting *m, struct meeting_date *d, uint64_t who, enum partstat answer)
+{
+	const struct meeting_guest *g;
+
+	meeting_single_out(m, d);
+	g = meeting_find_guest(d->part, who);
+	for (; g && g < d->part->guests + d->part->n_guests && g->who == who; g++)
+		ical_set_param(g->line, "PARTSTAT", partstat_name(answer), m->arena);
+}
+
+static bool has_other_dates(const struct meeting *m, const struct meeting_date *d)
+{
+	return meeting_next(m, m->series) != d || meeting_next(m, (struct meeting_date *)d + 1);
+}
+
+bool answers_write(struct answers *a, uint64_t who)
+{
+	struct meeting *m = a->m;
+	bool has_changed = false;
+
+	MEETING_EACH(d, m)
+	{
+		const struct meeting_guest *g = d == m->series || m->recurs ? meeting_find_guest(d->part, who) : NULL;
+		const enum partstat answer = g ? answers_get(a, who, d) : PARTSTAT_NEEDS_ACTION;
+
+		if (answer == PARTSTAT_DELETED && d != m->series && is_deleted(a, d) && has_other_dates(m, d))
+			meeting_exclude(m, d);
+		else if (g && partstat_of(g->line) != partstat_shown(answer))
+			write_answer(m, d, who, answer);
+		else
+			continue;
+		has_changed = true;
+	}
+	MEETING_EACH_DATE(d, m)
+	if (has_changed && meeting_has_instance(d))
+		meeting_tidy(m, d);
+	return has_changed;
+}
+
+bool answers_write_all(struct answers *a)
+{
+	size_t n;
+	const struct meeting_guest *all = meeting_list_guests(a->m, a->m, &n);
+	bool has_changed = false;
+
+	for (size_t i = 0; i < n && n <= ITIP_ATTENDEES_MAX; i++)
+		has_changed |= answers_write(a, all[i].who);
+	return has_changed;
+}
+
+bool answers_are_all_deleted(const struct answers *a)
+{
+	MEETING_EACH(d, a->m)
+	if (answers_get(a, WHO_SELF, d) != PARTSTAT_DELETED)
+		return false;
+	return true;
+}

@@ -1,0 +1,175 @@
+/* ical/invitation.c - brings an attendee's copy in line with its ledger (invitation.h). */
+#include "ical/invitation.h"
+
+#include "ical/itip_people.h"
+#include "ical/owners.h"
+
+#include "lib/base/banned.h"
+
+uint64_t invitation_rank(const struct invitation *copy, int64_t id)
+{
+	return ledger_get(copy->answers->ledger, itip_request_key(copy->organizer, id));
+}
+
+/* Personal fields. ------------------------------------------------------------------------------------------------- */
+
+static void copy_personal(struct meeting *m, struct meeting_date *d, const struct meeting_part *from)
+{
+	fields_replace(d->part->c, FIELDS_PERSONAL, from->c, m->arena);
+	meeting_read_part(m, d->part->c, d->part);
+}
+
+void invitation_take_personal(struct meeting *to, const struct meeting *from)
+{
+	const struct meeting_date *usual = meeting_next(from, from->series);
+
+	MEETING_EACH(d, to)
+	{
+		const struct meeting_date *own = meeting_find_kept(from, d->id);
+
+		if (meeting_has_instance(d) && usual) {
+			copy_personal(to, d, (own ? own : usual)->part);
+		} else if (own && own->parent && own->part->extra != own->parent->extra && to->recurs) {
+			meeting_single_out(to, d);
+			copy_personal(to, d, own->part);
+			meeting_tidy(to, d);
+		}
+	}
+}
+
+/* Cancellations. --------------------------------------------------------------------------------------------------- */
+
+/* A cancelled event stays, so that its attendee sees what has happened.  A cancelled date of a series goes. */
+static void mark_cancelled(struct meeting *m, struct meeting_date *d, uint64_t rank)
+{
+	(void)ical_set(d->part->c, "STATUS", VIEW("CANCELLED"), m->arena);
+	if (rank_sequence(rank) > ical_sequence(d->part->c))
+		ical_set_sequence(d->part->c, rank_sequence(rank), m->arena);
+	meeting_read_part(m, d->part->c, d->part);
+}
+
+static void mark_all_cancelled(struct meeting *m, uint64_t rank)
+{
+	for (struct meeting_date *d = m->series; d < m->end; d++)
+		if (meeting_has_instance(d))
+			mark_cancelled(m, d, rank);
+}
+
+/* Instances count their SEQUENCE apart, so messages about different ones are ordered by time. */
+static bool is_later(uint64_t a, uint64_t b)
+{
+	return rank_time(a) != rank_time(b) ? rank_time(a) > rank_time(b) : a > b;
+}
+
+/* Single dates to which the attendee was invited afterwards remain. */
+static void cancel_series(struct invitation *copy, uint64_t rank)
+{
+	struct meeting *m = copy->answers->m;
+	bool has_remainder = false;
+
+	for (const struct meeting_date *d = m->series + 1; d < m->end; d++)
+		has_remainder |= meeting_has_instance(d) && is_later(invitation_rank(copy, d->id), rank);
+	if (!has_remainder) {
+		mark_all_cancelled(m, rank);
+		return;
+	}
+	for (struct meeting_date *d = m->series; d < m->end; d++) {
+		const bool remains =
+			d != m->series && meeting_has_instance(d) && is_later(invitation_rank(copy, d->id), rank);
+
+		if (!remains)
+			meeting_revert(m, d);
+		*d = (struct meeting_date){ d->id, d->span, remains ? d->part : NULL, .is_gone = !remains };
+	}
+}
+
+/* Google and Outlook send a series without its exceptions, so only a higher SEQUENCE brings a date back. */
+static bool is_revoked(const struct invitation *copy, int64_t id, uint64_t cancellation)
+{
+	const uint64_t series = invitation_rank(copy, MEETING_SERIES);
+
+	return invitation_rank(copy, id) > cancellation ||
+	       is_later(ledger_fact(copy->answers->ledger, FACT_COMPLETE, 0), cancellation) ||
+	       (rank_sequence(series) > rank_sequence(cancellation) && is_later(series, cancellation));
+}
+
+static void cancel_date(struct meeting *m, struct meeting_date *d, uint64_t rank)
+{
+	if (m->series->is_gone)
+		mark_cancelled(m, d, rank);
+	else if (m->recurs)
+		meeting_exclude(m, d);
+	else
+		mark_cancelled(m, m->series, rank);
+}
+
+static void cancel_from(struct meeting *m, int64_t id, uint64_t rank)
+{
+	MEETING_EACH_DATE(d, m)
+	{
+		if (d->id < id)
+			continue;
+		if (m->series->is_gone)
+			mark_cancelled(m, d, rank);
+		else if (d->id <= m->series->span.from)
+			mark_all_cancelled(m, rank);
+		else
+			meeting_end_before(m, d);
+	}
+}
+
+/* Of several ranges, the earliest counts. */
+static void apply_cancellations(struct invitation *copy)
+{
+	const struct ledger *ledger = copy->answers->ledger;
+	const uint64_t whole = ledger_fact(ledger, FACT_CANCELLED, MEETING_SERIES);
+	struct meeting *m = copy->answers->m;
+	int64_t id, first = ICAL_TIME_MAX;
+	uint64_t rank;
+
+	for (size_t at = 0; ledger_next(ledger, FACT_CANCELLED_FROM, &at, &id, &rank);)
+		first = id < first && !is_revoked(copy, id, rank) ? id : first;
+	cancel_from(m, first, ledger_fact(ledger, FACT_CANCELLED_FROM, first));
+	MEETING_EACH_DATE(d, m)
+	{
+		rank = ledger_fact(ledger, FACT_CANCELLED, d->id);
+		if (rank && !is_revoked(copy, d->id, rank))
+			cancel_date(m, d, rank);
+	}
+	if (whole && whole >= invitation_rank(copy, MEETING_SERIES))
+		cancel_series(copy, whole);
+}
+
+/* An override that is newer than the series may have overtaken the series that has its date. */
+void invitation_settle_dates(struct invitation *copy)
+{
+	struct meeting *m = copy->answers->m;
+
+	for (struct meeting_date *d = m->series + 1; d < m->end; d++) {
+		const uint64_t rank = d->is_gone && meeting_has_instance(d) ? invitation_rank(copy, d->id) : 0;
+
+		if (is_later(rank, invitation_rank(copy, MEETING_SERIES)) && !d->part->is_cancelled) {
+			if (d->exdate.len > 0)
+				meeting_include(m, d);
+		} else if (d->is_gone && (!d->parent || d->exdate.len > 0)) {
+			meeting_revert(m, d);
+		}
+	}
+	apply_cancellations(copy);
+}
+
+bool invitation_begin(struct invitation *copy)
+{
+	struct ledger *ledger = copy->answers->ledger;
+	struct meeting *m = copy->answers->m;
+	const uint64_t whole = ledger_fact(ledger, FACT_CANCELLED, MEETING_SERIES);
+
+	if (!whole || whole < invitation_rank(copy, MEETING_SERIES))
+		return false;
+	if (rank_sequence(whole) > ical_sequence(ical_main(m->calendar))) {
+		mark_all_cancelled(m, whole);
+		return true;
+	}
+	(void)ledger_raise(ledger, itip_request_key(copy->organizer, MEETING_SERIES), whole + 1);
+	return false;
+}

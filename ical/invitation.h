@@ -1,0 +1,33 @@
+/* ical/invitation.h - an attendee's copy of a meeting, for the files of itip.h.
+ *
+ * A copy has the organizer's fields of the newest requests, the attendee's personal fields, and what the ledger says
+ * about cancellations and the attendee's answers.  None of these depends on the order of the messages (M3).
+ * Calls may block (meeting.h). */
+#ifndef ICAL_INVITATION_H
+#define ICAL_INVITATION_H
+
+#include "ical/answers.h"
+#include "ical/itip.h"
+
+struct invitation {
+	struct answers *answers; /* with the meeting and the ledger */
+	struct view organizer;
+};
+
+/* Returns the rank of the organizer's last request for a date, or for the series. */
+uint64_t invitation_rank(const struct invitation *copy, int64_t id);
+/* Gives `to` the personal fields that `from` has for each date. */
+void invitation_take_personal(struct meeting *to, const struct meeting *from);
+/* Drops the overrides that a newer series has left behind, and applies the cancellations. */
+void invitation_settle_dates(struct invitation *copy);
+/* For a copy that a client has made from a mail: applies the cancellation of the meeting, if its SEQUENCE is higher.
+ * True if it is. */
+bool invitation_begin(struct invitation *copy);
+
+/* Apply a REQUEST, or a message without a method; and a CANCEL (invitation_apply.c).  `stored` has a copy of the stored
+ * event, or no calendar. */
+enum fail invitation_take_request(struct itip_arrival *a, const struct meeting_frame *frame, struct invitation *stored,
+				  struct meeting *message, struct failure *why);
+void invitation_take_cancel(struct itip_arrival *a, struct invitation *stored, const struct meeting *message);
+
+#endif

@@ -1,0 +1,224 @@
+/* ical/itip_attend.c - an attendee's change of their copy, and the reply that it calls for (RFC 6638 3.2.2).
+ *
+ * A reply has exactly the answers that are added to the attendee's ledger.  So the organizer's ledger gets the same. */
+#include "ical/fields.h"
+#include "ical/invitation.h"
+#include "ical/itip_people.h"
+#include "ical/itip_send.h"
+#include "ical/zones.h"
+
+#include "lib/base/banned.h"
+
+#define REPLY_NAMES "DTSTART DTEND DURATION DUE UID RECURRENCE-ID SUMMARY ORGANIZER"
+
+struct attending {
+	struct itip_change *change;
+	struct answers *before, *after;
+	const struct ical_line *organizer;
+	int64_t time;
+	bool has_answered_series;
+};
+
+/* Clients raise the SEQUENCE of their copy, which says nothing about the organizer's. */
+static uint32_t answered_sequence(const struct attending *s, const struct meeting_date *d)
+{
+	const uint64_t heard =
+		ledger_get(s->after->ledger, itip_request_key(ical_address(s->organizer), MEETING_SERIES));
+	const bool is_native = heard && ledger_fact(s->after->ledger, FACT_NATIVE, 0) == heard;
+
+	return is_native ? rank_sequence(heard) : ical_sequence(d->part->c);
+}
+
+static void add_to_reply(struct attending *s, const struct meeting *m, const struct meeting_date *d,
+			 enum partstat answer)
+{
+	struct itip_outcome *outcome = &s->change->outcome;
+	const struct ical_component *instance = meeting_instance_of(m, d);
+	const struct ical_line *own = meeting_find_guest(d->part, WHO_SELF)->line;
+	struct ical_component *c = ical_create(instance->name, m->arena);
+	struct itip_message *reply = outcome->messages;
+
+	if (!reply) {
+		reply = itip_add_message(outcome, ITIP_REPLY, ical_address(own), m->arena);
+		reply->to[reply->n_to++] = ical_unescape_address(ical_address(s->organizer), m->arena);
+		reply->answer = partstat_name(answer);
+	}
+	ICAL_EACH_LINE(l, instance)
+		if (ical_is_any(l->name, REPLY_NAMES))
+			(void)ical_add_line(c, l, m->arena);
+	ical_set_param(ical_add_line(c, own, m->arena), "PARTSTAT", partstat_name(answer), m->arena);
+	if (s->change->comment.len > 0 && answer == PARTSTAT_DECLINED)
+		(void)ical_add(c, "COMMENT", ical_escape(s->change->comment, m->arena), m->arena);
+	itip_add_instance(reply, c, rank_of(answered_sequence(s, d), s->time), m->arena);
+}
+
+static bool is_yes(enum partstat answer)
+{
+	return answer == PARTSTAT_ACCEPTED || answer == PARTSTAT_TENTATIVE;
+}
+
+static void give_answer(struct attending *s, struct answers *in, const struct meeting_date *d, enum partstat answer)
+{
+	const uint32_t sequence = answered_sequence(s, d), since = answers_since(in, d);
+
+	answers_put(in, WHO_SELF, d, answer, rank_of(sequence > since ? sequence : since, s->time));
+	(void)ledger_raise(in->ledger, ledger_key(FACT_SENT, 0), rank_of(0, s->time));
+	if (!s->change->is_silent && itip_is_ours_to_tell(s->organizer))
+		add_to_reply(s, in->m, d, answer);
+}
+
+/* Answers. --------------------------------------------------------------------------------------------------------- */
+
+/* Returns what the stored text said about the date.  False: it did not have the date at that time. */
+static bool find_stored_answer(const struct attending *s, const struct meeting_date *d, enum partstat *out)
+{
+	const struct meeting_date *was = meeting_find_kept(s->before->m, d->id);
+	const struct meeting_guest *own = was ? meeting_find_guest(was->part, WHO_SELF) : NULL;
+
+	*out = partstat_of(own ? own->line : NULL);
+	return own && meeting_same_span(was->span, d->span);
+}
+
+/* A client that answers a series may leave the overrides alone.  Plain ones follow; the others are named in the reply,
+ * since other servers do not take an answer for the series to cover them. */
+static bool is_answer(const struct attending *s, const struct meeting_date *d, enum partstat said)
+{
+	const enum partstat known = answers_get(s->after, WHO_SELF, d);
+	const bool stands_alone = meeting_has_instance(d) && (!meeting_is_plain(d) || s->change->party.is_room);
+	enum partstat stored;
+
+	if (s->change->is_stale && (said == PARTSTAT_NEEDS_ACTION || !meeting_has_instance(d)))
+		return false;
+	if (itip_is_forced(s->organizer) && meeting_has_instance(d))
+		return true;
+	if (stands_alone && s->has_answered_series)
+		return true;
+	if (find_stored_answer(s, d, &stored) && stored == said && !stands_alone)
+		return false;
+	return said != partstat_shown(known) || (known == PARTSTAT_DELETED && !s->change->before);
+}
+
+static void take_answers(struct attending *s)
+{
+	struct meeting *m = s->after->m;
+
+	MEETING_EACH(d, m)
+	{
+		const struct meeting_guest *own = meeting_is_on(m, d) ? meeting_find_guest(d->part, WHO_SELF) : NULL;
+		const enum partstat said = partstat_of(own ? own->line : NULL);
+
+		if (!own || (d != m->series && !m->recurs) || !is_answer(s, d, said))
+			continue;
+		s->change->outcome.is_accepted |= is_yes(said) && !is_yes(answers_get(s->after, WHO_SELF, d));
+		s->has_answered_series |= d == m->series;
+		give_answer(s, s->after, d, said);
+	}
+}
+
+/* Deletions. ------------------------------------------------------------------------------------------------------- */
+
+/* True if the copy has a date or a field that the organizer's messages did not give it. */
+static bool is_rewritten(const struct attending *s, bool *has_new_dates)
+{
+	const struct meeting *before = s->before->m, *after = s->after->m;
+	bool is = !before->calendar;
+
+	MEETING_EACH(d, after)
+	{
+		const struct meeting_date *was = meeting_find(before, d->id);
+
+		*has_new_dates |= !was && d->id <= before->horizon;
+		is |= was && !was->is_gone &&
+		      (was->part->told != d->part->told ||
+		       (d != after->series && !meeting_same_span(was->span, d->span)));
+	}
+	return is || *has_new_dates;
+}
+
+/* The organizer is not told twice that a date is declined. */
+static void delete_date(struct attending *s, const struct meeting_date *d, bool is_known)
+{
+	const bool was_silent = s->change->is_silent;
+
+	s->change->is_silent |= is_known;
+	give_answer(s, s->before, d, PARTSTAT_DELETED);
+	s->change->is_silent = was_silent;
+}
+
+static bool is_declined(const struct attending *s, const struct meeting_date *d)
+{
+	return partstat_shown(answers_get(s->before, WHO_SELF, d)) == PARTSTAT_DECLINED;
+}
+
+static bool is_attended(const struct meeting *m, const struct meeting_date *d)
+{
+	return meeting_is_on(m, d) && meeting_find_guest(d->part, WHO_SELF);
+}
+
+/* (M2) Deleting a date declines it. */
+static void take_deleted_dates(struct attending *s)
+{
+	const struct meeting *before = s->before->m, *after = s->after->m;
+
+	MEETING_EACH_DATE(d, before)
+	if (before->recurs && is_attended(before, d) && !meeting_find_kept(after, d->id) &&
+	    (d->id <= after->horizon || meeting_find(after, d->id)))
+		delete_date(s, d, is_declined(s, d));
+}
+
+static void delete_meeting(struct attending *s)
+{
+	const struct meeting *m = s->before->m;
+	bool is_known = true;
+
+	MEETING_EACH(d, m)
+	is_known &= !is_attended(m, d) || is_declined(s, d);
+	if (is_attended(m, m->series))
+		delete_date(s, m->series, is_known);
+	else
+		take_deleted_dates(s);
+}
+
+/* The change. ------------------------------------------------------------------------------------------------------ */
+
+static void change_copy(struct attending *s)
+{
+	struct itip_change *c = s->change;
+	struct meeting *before = s->before->m, *after = s->after->m;
+	struct invitation copy = { s->after, ical_address(s->organizer) };
+	bool has_new_dates = false;
+
+	c->outcome.is_edited |= meeting_follow_series(after, before);
+	if (!c->before)
+		c->outcome.is_edited |= invitation_begin(&copy);
+	if (c->before && !meeting_same_span(before->series->span, after->series->span))
+		answers_reschedule(s->after, s->before, answered_sequence(s, meeting_next(after, after->series)));
+	answers_register(s->after);
+	c->outcome.is_minor = !is_rewritten(s, &has_new_dates);
+	take_answers(s);
+	if (!has_new_dates)
+		take_deleted_dates(s);
+	if (c->is_stale && c->outcome.is_minor && meeting_hash_answers(before) != meeting_hash_answers(after)) {
+		invitation_take_personal(before, after);
+		c->after = before->calendar;
+		c->outcome.is_edited = true;
+	}
+	c->outcome.is_edited |= answers_write(c->after == after->calendar ? s->after : s->before, WHO_SELF);
+}
+
+void itip_plan_as_attendee(struct itip_change *c, struct answers *before, struct answers *after)
+{
+	struct ical_component *calendar = c->after ? c->after : before->m->calendar;
+	const int64_t last = rank_time(ledger_fact(after->ledger, FACT_SENT, 0));
+	struct attending s = { c, before, after, ical_find(ical_main(calendar), "ORGANIZER"),
+			       c->time > last ? c->time : last + 1 };
+
+	if (!c->after && !c->is_silent)
+		delete_meeting(&s);
+	else if (c->after && meeting_next(after->m, after->m->series))
+		change_copy(&s);
+	if (c->outcome.messages) {
+		ical_add_zones(c->outcome.messages->calendar, before->m->calendar, before->m->arena);
+		itip_end_message(c->outcome.messages, calendar, before->m->arena);
+	}
+}

@@ -1,0 +1,251 @@
+/* ical/itip_merge.c - merges concurrent versions of a meeting (itip.h).
+ *
+ * The fields merge as those of any event.  The answers then follow from the united ledgers, and so do the organizer's
+ * fields in an attendee's copy. */
+#include "ical/fields.h"
+#include "ical/invitation.h"
+#include "ical/itip_people.h"
+#include "ical/itip_send.h"
+#include "ical/series_merge.h"
+#include "ical/zones.h"
+
+#include "lib/base/banned.h"
+
+struct meeting_merge {
+	struct itip_merging *merging;
+	struct meeting_frame frame;
+	struct meeting *sides; /* of each version */
+	struct ledger ledger;
+	struct view organizer;
+	bool is_organizer;
+	struct failure *why;
+};
+
+/* Each text says what its own ledger may lack. */
+static enum fail read_sides(struct meeting_merge *s)
+{
+	struct itip_merging *m = s->merging;
+	enum fail f = FAIL_NONE;
+
+	s->sides = arena_alloc(s->frame.arena, m->n * sizeof(s->sides[0]));
+	for (size_t i = 0; i < m->n; i++)
+		meeting_frame_include(&s->frame, m->versions[i].resource.root);
+	for (size_t i = 0; i < m->n && f == FAIL_NONE; i++) {
+		struct ledger own = { s->frame.arena };
+		struct answers a;
+
+		f = meeting_read(&s->frame, m->versions[i].resource.root, &s->sides[i], s->why);
+		ledger_add(&own, m->versions[i].heard);
+		a = answers_of(&own, &s->sides[i]);
+		answers_register(&a);
+		if (s->is_organizer)
+			answers_seed_all(&a);
+		else
+			answers_seed(&a, WHO_SELF);
+		ledger_add(&s->ledger, ledger_to_map(&own));
+	}
+	ledger_add(&s->ledger, m->memory);
+	return f;
+}
+
+/* The organizer's copy. -------------------------------------------------------------------------------------------- */
+
+static bool says_the_same(const struct meeting *a, const struct meeting *b)
+{
+	return meeting_hash_content(a) == meeting_hash_content(b) && meeting_hash_people(a) == meeting_hash_people(b);
+}
+
+static bool has_seen_edits_of(const struct version *v, const struct version *other)
+{
+	return ledger_last_edit(v) == ledger_last_edit(other) || version_map_get(&v->seen, ledger_last_edit(other));
+}
+
+/* True if the attendees' newest messages have the result: one side has made all edits, or all sides the same. */
+static bool is_known_to_attendees(const struct meeting_merge *s, const struct meeting *result)
+{
+	const struct itip_merging *m = s->merging;
+
+	for (size_t i = 0; i < m->n; i++) {
+		bool is_enough = says_the_same(&s->sides[i], result);
+
+		for (size_t k = 0; k < m->n && is_enough; k++)
+			is_enough = has_seen_edits_of(&m->versions[i], &m->versions[k]) ||
+				    says_the_same(&s->sides[k], result);
+		if (is_enough)
+			return true;
+	}
+	return false;
+}
+
+static uint64_t next_rank(const struct meeting_merge *s, const struct meeting *result)
+{
+	const struct itip_merging *m = s->merging;
+	const uint32_t sent = rank_sequence(ledger_fact(&s->ledger, FACT_SENT, 0));
+	const uint32_t stored = itip_highest_sequence(result->calendar);
+	int64_t time = version_stamp_time(version_derived_stamp(&m->merge.result));
+
+	for (size_t i = 0; i < m->n; i++) {
+		const int64_t last = rank_time(version_map_get(&m->versions[i].heard, ledger_key(FACT_SENT, 0)));
+
+		time = time > last ? time : last + 1;
+	}
+	return rank_of((sent > stored ? sent : stored) + 1, time);
+}
+
+/* Each side has told the attendees only of its own change, and may have invited one again whom another has removed. */
+static void tell_again(struct meeting_merge *s, struct answers *result)
+{
+	struct itip_merging *m = s->merging;
+	struct telling t = { result, s->organizer, next_rank(s, result->m), .outcome = &m->outcome };
+
+	answers_register_since(result, rank_sequence(t.rank)); /* a changed date that has followed its series */
+	m->outcome.is_edited |= answers_write_all(result);
+	for (size_t i = 0; i < m->n; i++)
+		itip_tell(&t, &s->sides[i], i == 0 ? TELL_ALL : TELL_REMOVED);
+	itip_end_telling(&t);
+}
+
+static enum fail merge_organizers(struct meeting_merge *s, struct meeting *result)
+{
+	struct itip_merging *m = s->merging;
+	const enum fail f =
+		meeting_read(&s->frame, ical_copy(m->merge.result.resource.root, s->frame.arena), result, s->why);
+	struct answers a = answers_of(&s->ledger, result);
+
+	if (f != FAIL_NONE)
+		return f;
+	m->outcome.is_minor = is_known_to_attendees(s, result);
+	if (!m->outcome.is_minor && itip_is_to_come(result->calendar, m->now, s->frame.arena))
+		tell_again(s, &a);
+	else
+		m->outcome.is_edited = answers_write_all(&a);
+	m->outcome.needs_refresh = true;
+	return FAIL_NONE;
+}
+
+/* An attendee's copy. ---------------------------------------------------------------------------------------------- */
+
+static uint64_t rank_in(const struct meeting_merge *s, size_t version, int64_t id)
+{
+	return version_map_get(&s->merging->versions[version].heard, itip_request_key(s->organizer, id));
+}
+
+static void take_newer_overrides(struct meeting_merge *s, size_t base, struct ical_component *next)
+{
+	const int64_t complete = rank_time(ledger_fact(&s->ledger, FACT_COMPLETE, 0));
+	struct ledger taken = { s->frame.arena };
+
+	for (size_t k = 0; k <= s->merging->n; k++) {
+		const size_t i = k < s->merging->n ? k : base;
+
+		for (const struct meeting_date *d = s->sides[i].series + 1; d < s->sides[i].end; d++) {
+			const uint64_t rank = rank_in(s, i, d->id);
+			const bool is_newest = rank && rank_time(rank) >= complete &&
+					       rank == ledger_get(&s->ledger, itip_request_key(s->organizer, d->id));
+
+			if (meeting_has_instance(d) && (is_newest || k == s->merging->n) &&
+			    ledger_raise(&taken, (uint64_t)d->id, 1))
+				ical_add_child(next, ical_copy(d->part->c, s->frame.arena));
+		}
+	}
+}
+
+/* Returns the organizer's fields of the newest requests; NULL if no version has had one. */
+static struct ical_component *newest_requests(struct meeting_merge *s)
+{
+	struct ical_component *next = ical_create_calendar(s->frame.arena);
+	bool has_any = false;
+	size_t base = 0;
+
+	for (size_t i = 0; i < s->merging->n; i++) {
+		base = rank_in(s, i, MEETING_SERIES) > rank_in(s, base, MEETING_SERIES) ? i : base;
+		for (const struct meeting_date *d = s->sides[i].series; d < s->sides[i].end; d++)
+			has_any |= rank_in(s, i, d->id) > 0;
+	}
+	if (!has_any)
+		return NULL;
+	if (s->sides[base].series->part)
+		ical_add_child(next, ical_copy(s->sides[base].series->part->c, s->frame.arena));
+	take_newer_overrides(s, base, next);
+	ical_add_zones(next, s->merging->merge.result.resource.root, s->frame.arena);
+	return next;
+}
+
+static enum fail merge_invitations(struct meeting_merge *s, struct meeting *result)
+{
+	struct itip_merging *m = s->merging;
+	struct ical_component *requests = newest_requests(s);
+	struct meeting fields;
+	struct answers a;
+	enum fail f =
+		meeting_read(&s->frame, ical_copy(m->merge.result.resource.root, s->frame.arena), &fields, s->why);
+
+	*result = fields;
+	if (f == FAIL_NONE && requests)
+		f = meeting_read(&s->frame, requests, result, s->why);
+	if (f != FAIL_NONE)
+		return f;
+	if (requests) { /* what has lost was the organizer's, and is out of date */
+		invitation_take_personal(result, &fields);
+		memset(m->merge.losses, 0, m->n * sizeof(m->merge.losses[0]));
+	}
+	a = answers_of(&s->ledger, result);
+	invitation_settle_dates(&(struct invitation){ &a, s->organizer });
+	(void)answers_write(&a, WHO_SELF);
+	m->is_deleted = answers_are_all_deleted(&a);
+	m->outcome.is_edited = !view_equal(ical_write(result->calendar, s->frame.arena),
+					   ical_write(m->merge.result.resource.root, s->frame.arena));
+	for (size_t i = 0; i < m->n; i++)
+		m->outcome.is_minor |= ledger_last_edit(&m->versions[i]) == ledger_last_edit(&m->merge.result) &&
+				       meeting_hash_content(&s->sides[i]) == meeting_hash_content(result);
+	return FAIL_NONE;
+}
+
+/* Any event. ------------------------------------------------------------------------------------------------------- */
+
+/* What this merge adds is an edit, which every node makes alike. */
+static void store_result(struct meeting_merge *s, const struct meeting *merged)
+{
+	struct itip_merging *m = s->merging;
+	struct version *result = &m->merge.result;
+	const uint64_t stamp = version_derived_stamp(result), last_edit = ledger_last_edit(result);
+	struct ical_resource edited = result->resource;
+	struct arena *arena = s->frame.arena;
+
+	ledger_add(&s->ledger, result->heard);
+	if (m->outcome.is_edited)
+		(void)ical_resource_parse(ical_write(merged->calendar, arena), arena, &edited, NULL);
+	if (m->outcome.is_edited || !m->outcome.is_minor)
+		*result = version_edit(result, result->name, &edited, stamp, arena);
+	result->heard = ledger_to_map(&s->ledger);
+	ledger_note_last_edit(result, m->outcome.is_minor ? last_edit : stamp, arena);
+}
+
+enum fail itip_merge(struct itip_merging *m, struct arena *arena, struct failure *why)
+{
+	struct meeting_merge s = { m, { &m->party, arena }, .ledger = { arena }, .why = why };
+	struct version *result = &m->merge.result;
+	struct meeting merged;
+	uint64_t last_edit = 0;
+	enum fail f = series_merge(m->versions, m->n, arena, &m->merge, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	for (size_t i = 0; i < m->n; i++)
+		last_edit =
+			ledger_last_edit(&m->versions[i]) > last_edit ? ledger_last_edit(&m->versions[i]) : last_edit;
+	ledger_note_last_edit(result, last_edit, arena);
+	s.organizer = itip_organizer(result->resource.root);
+	if (s.organizer.len == 0) {
+		result->heard = version_map_unite(result->heard, m->memory, arena);
+		return FAIL_NONE;
+	}
+	s.is_organizer = m->party.is_own(m->party.ctx, s.organizer);
+	s.frame.latest = version_stamp_time(version_newest_stamp(m->versions));
+	f = read_sides(&s);
+	if (f == FAIL_NONE)
+		f = s.is_organizer ? merge_organizers(&s, &merged) : merge_invitations(&s, &merged);
+	if (f == FAIL_NONE)
+		store_result(&s, &merged);
+	return f;
+}

@@ -1,0 +1,245 @@
+/* ical/itip_plan.c - what a change of a meeting calls for, and the organizer's side of that (itip.h; RFC 6638 3.2). */
+#include "ical/fields.h"
+#include "ical/itip_people.h"
+#include "ical/itip_send.h"
+
+#include "lib/base/banned.h"
+
+#define DISMISSAL_NAMES "ACKNOWLEDGED X-MOZ-LASTACK X-MOZ-SNOOZE-TIME"
+
+bool itip_is_to_come(const struct ical_component *calendar, int64_t now, struct arena *arena)
+{
+	const struct ical_extent extent =
+		calendar ? ical_extent(calendar) : (struct ical_extent){ .all.to = ICAL_TIME_MIN };
+	const struct ical_window rest = { .range = { now, ICAL_TIME_MAX } };
+	struct ical_occurrences left;
+
+	if (extent.all.to < now || extent.is_endless || extent.first.from > now)
+		return extent.all.to >= now;
+	return ical_find_occurrences(calendar, &rest, arena, &left, NULL) != FAIL_NONE || left.n > 0 ||
+	       left.is_incomplete;
+}
+
+/* The organizer. --------------------------------------------------------------------------------------------------- */
+
+struct organizing {
+	struct itip_change *change;
+	struct answers *before, *after;
+	const struct meeting_guest *guests;
+	size_t n_guests;
+	bool tells;   /* the server has somebody to tell */
+	bool is_back; /* it had been deleted, so the ledger knows the answers better than the client */
+};
+
+/* (M3) RFC 5546 2.1.4: other dates need a higher SEQUENCE. */
+static uint32_t next_sequence(const struct organizing *o)
+{
+	const uint64_t sent = ledger_fact(o->after->ledger, FACT_SENT, 0);
+	const uint32_t given = itip_highest_sequence(o->change->after),
+		       stored = itip_highest_sequence(o->change->before);
+	uint32_t least = rank_sequence(sent) > stored ? rank_sequence(sent) : stored;
+
+	if (!o->tells)
+		return given;
+	if ((sent || o->change->before) && meeting_hash_times(o->before->m) != meeting_hash_times(o->after->m))
+		least++;
+	return given > least ? given : least;
+}
+
+/* An organizer may enter an answer that came by telephone.  Clients also reset answers at will, which does not count.
+ */
+static void take_entered_answers(const struct organizing *o, uint64_t who)
+{
+	MEETING_EACH(d, o->after->m)
+	{
+		const struct meeting_date *was =
+			meeting_has_instance(d) ? meeting_find_kept(o->before->m, d->id) : NULL;
+		const struct meeting_guest *is = was ? meeting_find_guest(d->part, who) : NULL;
+		const struct meeting_guest *old = is ? meeting_find_guest(was->part, who) : NULL;
+		const enum partstat answer = partstat_of(is ? is->line : NULL);
+
+		if (answer != PARTSTAT_NEEDS_ACTION && answer != partstat_of(old ? old->line : NULL) &&
+		    meeting_same_span(d->span, was->span) && answer != answers_get(o->after, who, d))
+			answers_impose(o->after, who, d, answer);
+	}
+}
+
+static void settle_answers(const struct organizing *o, uint32_t sequence)
+{
+	const struct itip_change *c = o->change;
+
+	if (c->before)
+		answers_reschedule(o->after, o->before, sequence);
+	else
+		answers_register_since(o->after, sequence);
+	for (const struct meeting_guest *g = o->guests; g < o->guests + o->n_guests; g++) {
+		const bool is_clients = g->who == WHO_SELF || !itip_is_ours_to_tell(g->line) || !o->tells;
+
+		if (c->is_stale && g->who != WHO_SELF)
+			continue;
+		if (is_clients || (!c->before && !o->is_back))
+			answers_seed(o->after, g->who);
+		else
+			take_entered_answers(o, g->who);
+	}
+	o->change->outcome.is_edited |= answers_write_all(o->after);
+}
+
+static uint64_t hash_personal(const struct meeting *m)
+{
+	uint64_t sum = 0;
+
+	MEETING_EACH(d, m)
+	{
+		if (!meeting_has_instance(d))
+			continue;
+		sum += d->part->extra + ical_hash_lines(d->part->c, DISMISSAL_NAMES);
+		ICAL_EACH_CHILD(alarm, d->part->c)
+			sum += ical_hash_lines(alarm, DISMISSAL_NAMES);
+	}
+	return sum;
+}
+
+static void plan_as_organizer(struct organizing *o)
+{
+	struct itip_change *c = o->change;
+	struct meeting *before = o->before->m, *after = o->after->m;
+	const uint64_t sent = ledger_fact(o->after->ledger, FACT_SENT, 0);
+	struct telling t = { o->after, itip_organizer(c->after ? c->after : c->before), .outcome = &c->outcome };
+	bool has_same_people;
+
+	c->outcome.is_edited |= meeting_follow_series(after, before);
+	t.rank = rank_of(next_sequence(o), c->time > rank_time(sent) ? c->time : rank_time(sent) + 1);
+	settle_answers(o, rank_sequence(t.rank));
+	has_same_people = meeting_hash_people(before) == meeting_hash_people(after);
+	c->outcome.is_minor = has_same_people && meeting_hash_content(before) == meeting_hash_content(after);
+	if (!o->tells)
+		return;
+	t.asks_rooms = !c->outcome.is_minor || hash_personal(before) == hash_personal(after);
+	itip_tell(&t, before, TELL_CHANGES);
+	itip_end_telling(&t);
+	c->outcome.is_minor &= !c->outcome.messages;
+	c->outcome.needs_refresh = c->before && c->after &&
+				   (!has_same_people || meeting_hash_answers(before) != meeting_hash_answers(after));
+}
+
+static void organize(struct itip_change *c, struct answers *before, struct answers *after)
+{
+	struct organizing o = { c, before, after, .is_back = !c->before && ledger_fact(after->ledger, FACT_SENT, 0) };
+	size_t n_invited;
+
+	o.guests = meeting_list_guests(after->m, before->m, &o.n_guests);
+	for (size_t i = 0; i < o.n_guests && !c->is_silent; i++)
+		o.tells |= o.guests[i].who != WHO_SELF && itip_is_ours_to_tell(o.guests[i].line);
+	(void)meeting_list_guests(after->m->calendar ? after->m : before->m, after->m, &n_invited);
+	if (n_invited <= ITIP_ATTENDEES_MAX)
+		plan_as_organizer(&o);
+	else if (o.tells)
+		c->outcome.refusal = "a meeting can have at most 500 attendees";
+	static_assert(ITIP_ATTENDEES_MAX == 500);
+}
+
+/* Both roles. ------------------------------------------------------------------------------------------------------ */
+
+/* RFC 6638 7.2: the parameter is not stored, or every later change would obey it. */
+static void remove_forcing(struct itip_change *c, struct arena *arena)
+{
+	ICAL_EACH_INSTANCE(k, c->after)
+		ICAL_EACH_LINE(l, k)
+			if (itip_is_forced(l)) {
+				ical_set_param(l, "SCHEDULE-FORCE-SEND", VIEW_NONE, arena);
+				c->outcome.is_edited = true;
+			}
+}
+
+static enum fail plan_meeting(struct itip_change *c, bool is_organizer, struct arena *arena, struct failure *why)
+{
+	struct meeting_frame frame = { &c->party, arena, c->time };
+	struct ical_component *stored = c->before ? ical_copy(c->before, arena) : NULL;
+	struct ledger ledger = { arena };
+	struct meeting was, is;
+	struct answers before, after;
+	enum fail f;
+
+	if (is_organizer && stored)
+		(void)itip_list_members(stored, &c->party, LIST_UNLISTED_GROUPS, arena);
+	if (is_organizer && c->after && !c->is_silent)
+		c->outcome.is_edited = itip_list_members(c->after, &c->party, LIST_CURRENT_MEMBERS, arena);
+	meeting_frame_include(&frame, c->after);
+	meeting_frame_include(&frame, stored);
+	f = meeting_read(&frame, stored, &was, why);
+	if (f == FAIL_NONE)
+		f = meeting_read(&frame, c->after, &is, why);
+	if (f != FAIL_NONE)
+		return f;
+	ledger_add(&ledger, c->heard);
+	before = answers_of(&ledger, &was);
+	answers_register(&before);
+	if (is_organizer)
+		answers_seed_all(&before);
+	else
+		answers_seed(&before, WHO_SELF);
+	ledger_add(&ledger, c->memory);
+	after = answers_of(&ledger, &is);
+	if (is_organizer)
+		organize(c, &before, &after);
+	else
+		itip_plan_as_attendee(c, &before, &after);
+	c->heard = ledger_to_map(&ledger);
+	return FAIL_NONE;
+}
+
+/* An event that has lost its organizer is planned as a deletion, and one with another organizer as a new one. */
+enum fail itip_plan(struct itip_change *c, struct arena *arena, struct failure *why)
+{
+	const struct view was = itip_organizer(c->before), is = itip_organizer(c->after), organizer = is.len ? is : was;
+	const bool is_organizer = c->party.is_own(c->party.ctx, organizer);
+	struct itip_change plan = *c;
+	enum fail f;
+
+	if (organizer.len == 0)
+		return FAIL_NONE;
+	plan.before = ical_who(was) == ical_who(organizer) ? c->before : NULL;
+	plan.after = is.len > 0 ? c->after : NULL;
+	plan.is_silent |=
+		!itip_is_to_come(plan.after, c->now, arena) && !itip_is_to_come(plan.before, c->now, arena); /* (T2) */
+	if (plan.is_silent && !plan.before)
+		return FAIL_NONE;
+	f = plan_meeting(&plan, is_organizer, arena, why);
+	c->after = plan.after ? plan.after : c->after;
+	c->heard = plan.heard;
+	c->outcome = plan.outcome;
+	if (c->after)
+		remove_forcing(c, arena);
+	return f;
+}
+
+/* A refresh has the rank of the last mail, so it never overtakes the next. */
+enum fail itip_plan_refresh(const struct version *v, const struct itip_party *party, struct arena *arena,
+			    struct itip_message **out, struct failure *why)
+{
+	struct ical_component *calendar = ical_copy(v->resource.root, arena);
+	struct meeting_frame frame = { party, arena, version_stamp_time(version_newest_stamp(v)) };
+	struct itip_outcome outcome = { 0 };
+	struct ledger ledger = { arena };
+	struct meeting none, m;
+	struct answers answers;
+	struct telling t = { &answers, itip_organizer(calendar), .is_for_local = true, .outcome = &outcome };
+	enum fail f;
+
+	(void)itip_list_members(calendar, party, LIST_UNLISTED_GROUPS, arena);
+	meeting_frame_include(&frame, calendar);
+	f = meeting_read(&frame, NULL, &none, why);
+	if (f == FAIL_NONE)
+		f = meeting_read(&frame, calendar, &m, why);
+	if (f != FAIL_NONE)
+		return f;
+	ledger_add(&ledger, v->heard);
+	answers = answers_of(&ledger, &m);
+	answers_register(&answers);
+	t.rank = ledger_fact(&ledger, FACT_SENT, 0);
+	t.rank = t.rank ? t.rank : rank_of(itip_highest_sequence(calendar), version_stamp_time(ledger_last_edit(v)));
+	itip_tell(&t, &none, TELL_ALL);
+	*out = outcome.messages;
+	return FAIL_NONE;
+}
