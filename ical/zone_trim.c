@@ -330,7 +330,7 @@ static void add_yearly(struct ical_component *zone, const struct zone_change *be
 
 	(void)find_onset(&rule, year, &start);
 	(void)snprintf(text, sizeof(text), "FREQ=YEARLY;BYMONTH=%d;BYDAY=%d%s", rule.month + 1, rule.week,
-		       weekdays[rule.weekday]);
+		       weekdays[(unsigned)rule.weekday % 7]);
 	(void)ical_add(add_part(zone, change->to_s > before->to_s ? VIEW("DAYLIGHT") : VIEW("STANDARD"), before, change,
 				start, arena),
 		       "RRULE", arena_copy(arena, view_str(text)), arena);

@@ -54,7 +54,8 @@ class Birthdays(NodeCase):
             self.assertEqual(answer.expect(403).condition(), "need-privileges")
         found = self.dav.propfind(self.path, "C:schedule-calendar-transp")[self.path]
         self.assertEqual(found.names("C:schedule-calendar-transp/*"), ["transparent"])
-        alarm = "<C:default-alarm-vevent-date>BEGIN:VALARM\nUID:x\nACTION:{}\nTRIGGER:PT9H\nEND:VALARM</C:default-alarm-vevent-date>"
+        tag = "C:default-alarm-vevent-date"
+        alarm = f"<{tag}>BEGIN:VALARM\nUID:x\nACTION:{{}}\nTRIGGER:PT9H\nEND:VALARM</{tag}>"
         for action, count in ("AUDIO", 1), ("NONE", 0):
             body = xml("D:propertyupdate", f"<D:set><D:prop>{alarm.format(action)}</D:prop></D:set>")
             self.dav.request("PROPPATCH", self.path, body).expect(207)

@@ -178,7 +178,7 @@ class Files(MovingCase):
         def post(path, body):
             return self.dav.request("POST", path, body, query="import")
 
-        archive = zipped({"ada@example.net.ics": files.GOOGLE_CALENDAR, "sub/": "", "Büro_x.ics": event("office"), "a.txt": "x"})
+        archive = zipped({"ada@example.net.ics": files.GOOGLE_CALENDAR, "d/": "", "Büro.ics": event("office"), "a.txt": "x"})
         self.assertIn(b'new="3"', post(self.dav.calendar, archive).expect(200).body)
         self.assertIn(b'kept="3"', post(self.dav.calendar, archive).expect(200).body)
         self.assertIn(b"no .vcf file", post(self.dav.contacts, archive).expect(403).body)
