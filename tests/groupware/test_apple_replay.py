@@ -153,8 +153,11 @@ class Calendar(AppleCase):
         self.send("DELETE", moved, If_Match=self.propfind(other, "D:getetag", depth=1)[moved].text("D:getetag")).expect(204)
 
     def test_no_extension_is_announced_that_macos_would_then_use_in_vain(self):
-        """They lead to expand-property, to Apple's own search, and to sync-collection on the home set."""
-        self.assertFalse({"calendar-proxy", "calendarserver-principal-search"} & self.classes(self.principal))
+        """They lead to expand-property, and to sync-collection on the home set.  Apple's own search is served."""
+        self.assertNotIn("calendar-proxy", self.classes(self.principal))
+        self.assertIn("calendarserver-principal-search", self.classes(self.principal))
+        found = self.propfind(self.principal, "D:supported-report-set")[self.principal]
+        self.assertIn("calendarserver-principal-search", self.reports(found))
         home = self.poll()[self.home]
         self.assertNotIn("sync-collection", self.reports(home))
         self.assertIsNone(home.text("D:sync-token"))
