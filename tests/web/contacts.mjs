@@ -51,7 +51,19 @@ await browseCalendar(async (page) => {
   await status(page, 'Added: 1.');
   await link('Jörg Bär').waitFor();
   const [download] = await Promise.all([page.waitForEvent('download'), choose(page, 'Options for Contacts', 'Export')]);
-  same(readFileSync(await download.path(), 'utf8').match(/^FN:/gm).length, 7, 'exported cards');
+  same(readFileSync(await download.path(), 'utf8').match(/^FN:/gm).length, 8, 'exported cards');
+  await choose(page, 'Options for Contacts', 'Import…');
+  await page.getByLabel('Contacts file').setInputFiles(file('google.csv', facts.table));
+  await press(page, 'Import');
+  await link('Emmy Noether').click();
+  await page.getByText('Rings\nIdeals').waitFor();
+  same((await page.getByText('Rings').innerText()).trim(), 'Rings\nIdeals', 'the lines of a note');
+  await link('Marie Curie').click();
+  await page.getByRole('heading', { name: 'Marie Curie' }).waitFor();
+  await press(page, 'Edit');
+  editor = dialog(page, 'Edit contact');
+  await fill(editor, { Company: 'Radium Institute' });
+  await save(page, editor);
   await page.getByRole('link', { name: 'Colleagues' }).click();
   await link('Great hall').waitFor();
 
@@ -63,4 +75,7 @@ await browseCalendar(async (page) => {
   await press(page, 'Compose');
   await page.getByRole('combobox', { name: 'To', exact: true }).fill('nodd');
   await page.getByRole('option', { name: 'Ida Noddack rhenium@example.net' }).waitFor();
+  await page.getByRole('combobox', { name: 'To', exact: true }).fill('cho');
+  await page.getByRole('option', { name: 'Choir group of 1 address' }).click();
+  await page.getByRole('list', { name: 'To: selected' }).getByText('rhenium@example.net').waitFor();
 });

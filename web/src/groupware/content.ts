@@ -115,6 +115,15 @@ export class Component {
     return value ? this.remove(name).add(name, value, params) : this.remove(name);
   }
 
+  /* Changes the value of the first line of that name, and keeps its parameters and the other lines.  An empty value removes it. */
+  setFirst(name: string, value: string): this {
+    const line = this.first(name);
+
+    if (!line) return this.set(name, value);
+    this.change(line, value ? { value } : undefined);
+    return this;
+  }
+
   copy(): Component {
     return Object.assign(new Component(this.name), {
       lines: [...this.lines],

@@ -2,7 +2,7 @@
 import { fold } from '../../format.ts';
 import { onUserChange } from '../../node.ts';
 import { addressBooks, type Collection, withoutMailto } from '../collections.ts';
-import { Component, escapeText, parse, partsOf, unescapeText } from '../content.ts';
+import { Component, escapeText, type Line, paramOf, parse, partsOf, unescapeText } from '../content.ts';
 import { documentOf, escapeXml, findAll, hasStatus, prop, send, textOf, xml } from '../dav.ts';
 import { resourceOf } from '../resources.ts';
 
@@ -13,7 +13,7 @@ export interface Contact {
   card: Component; // without its photo
   uid: string;
   name: string;
-  emails: string[];
+  emails: string[]; // the preferred one first
   isGroup: boolean;
   words: string; // folded, for searching
 }
@@ -39,10 +39,18 @@ export function newCard(name: string): Component {
     .add('FN', escapeText(name));
 }
 
+/* 1 is the most preferred (RFC 6350 5.3).  vCard 3.0 has only TYPE=pref. */
+function rankOf(line: Line): number {
+  return Number(paramOf(line, 'PREF')) || (/\bpref\b/i.test(paramOf(line, 'TYPE')) ? 1 : 101);
+}
+
 function contactOf(book: string, response: Element): Contact {
   const { href, etag, text } = resourceOf(response);
   const card = parse(text);
-  const emails = card.all('EMAIL').flatMap(({ value }) => withoutMailto(unescapeText(value)) || []);
+  const emails = card
+    .all('EMAIL')
+    .sort((a, b) => rankOf(a) - rankOf(b))
+    .flatMap(({ value }) => withoutMailto(unescapeText(value)) || []);
   const [family = '', given = ''] = partsOfLine(card.first('N')?.value);
   const name =
     card.text('FN').trim() ||

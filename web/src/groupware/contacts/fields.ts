@@ -5,12 +5,14 @@ import { partsOfLine } from './cards.ts';
 import { photoOf, setPhoto } from './photo.tsx';
 
 export const LISTS = ['EMAIL', 'TEL', 'ADR', 'URL'] as const;
+const TYPES = ['cell', 'fax', 'work', 'home'];
+
 export type ListName = (typeof LISTS)[number];
 
 /* One of several addresses or numbers. */
 export interface Item {
   name: ListName;
-  type: string; // a key of typeNames()
+  type: string; // one of TYPES, or empty
   parts: string[]; // of an ADR, its seven; else one
   line?: Line; // from which it was read
 }
@@ -40,7 +42,7 @@ function itemOf(line: Line): Item {
 
   return {
     name: line.name as ListName,
-    type: Object.keys(typeNames()).find((type) => type && types.includes(type)) ?? '',
+    type: TYPES.find((type) => types.includes(type)) ?? '',
     parts,
     line,
   };
@@ -70,29 +72,63 @@ export function readFields(card: Component): Fields {
   };
 }
 
-/* Replaces the first parts of a structured value. */
-function setParts(card: Component, name: string, count: number, first: string[]): void {
-  const line = card.first(name);
-  const old = partsOf(line?.value ?? '', ';');
-  const value = Array.from({ length: Math.max(count, old.length) }, (_, i) =>
-    i < first.length ? escapeText(first[i]?.trim() ?? '') : (old[i] ?? ''),
-  );
+/* Returns a structured value with other texts for its first parts.  A part that says the same stays as it is written: it may be
+ * a list. */
+function withTexts(value: string, count: number, texts: string[]): string {
+  const old = partsOf(value, ';');
 
-  if (line) card.change(line, value.join(';') ? { value: value.join(';') } : undefined);
-  else card.set(name, value.join(';'));
+  return Array.from({ length: Math.max(count, old.length) }, (_, i) => {
+    const [part = '', text] = [old[i], texts[i]];
+
+    return text === undefined || text === unescapeText(part) ? part : escapeText(text.trim());
+  }).join(';');
 }
 
-function writeItem(card: Component, { name, type, parts, line }: Item, was?: Item): void {
-  const isUri = paramOf(line, 'VALUE').toLowerCase() === 'uri' && name === 'TEL';
-  const texts = Array.from({ length: name === 'ADR' ? 7 : 1 }, (_, i) => parts[i]?.trim() ?? '');
-  const value = name === 'URL' ? texts.join().replace(/\s/g, '') : texts.map(escapeText).join(';');
-  let changes: Partial<Line> = {};
+function setParts(card: Component, name: string, count: number, texts: string[]): void {
+  card.setFirst(name, withTexts(card.first(name)?.value ?? '', count, texts));
+}
 
-  if (parts.join() !== was?.parts.join())
-    changes = { value, params: withParams(line?.params ?? '', { LABEL: '', ...(isUri && { VALUE: '' }) }) };
-  if (type !== was?.type) changes = { ...changes, params: withParams(changes.params ?? line?.params ?? '', { TYPE: type }) };
-  if (line) card.change(line, changes);
-  else card.add(name, value, changes.params);
+/* Types that the editor does not offer stay, such as "pref" and "voice". */
+function withType(line: Line | undefined, params: string, was: string, is: string): string {
+  const others = paramOf(line, 'TYPE')
+    .split(',')
+    .filter((type) => type && ![was, is].includes(type.toLowerCase()));
+
+  return withParams(params, { TYPE: '' }) + [is, ...others].map((type) => withParams('', { TYPE: type })).join('');
+}
+
+function writeValue({ name, parts, line }: Item): string {
+  const text = parts[0]?.trim() ?? '';
+
+  if (name === 'ADR') return withTexts(line?.value ?? '', 7, parts);
+  if (name === 'TEL' && /^tel:/i.test(line?.value ?? '')) return `tel:${text.replace(/\s+/g, '-')}`;
+  return name === 'URL' ? text.replace(/\s/g, '') : escapeText(text);
+}
+
+function writeItem(card: Component, item: Item, was?: Item): void {
+  const { name, type, parts, line } = item;
+  let { value = '', params = '' } = line ?? {};
+
+  if (parts.join() !== was?.parts.join()) [value, params] = [writeValue(item), withParams(params, { LABEL: '' })]; // it repeats the address
+  if (type !== was?.type) params = withType(line, params, was?.type ?? '', type);
+  if (line) card.change(line, { value, params });
+  else card.add(name, value, params);
+}
+
+/* vCard 4 writes a date without hyphens, and anything else as text. */
+function writeBirthday(card: Component, text: string): void {
+  const isDate = /^(?:\d{4}-|--)\d\d-?\d\d$/.test(text);
+  const line = card.first('BDAY');
+  const isNew = card.word('VERSION') === '4.0';
+  const value = isNew && isDate ? text.replace(/(?<=\d)-/g, '') : escapeText(text);
+  const omitsYear = text.startsWith(`${paramOf(line, 'X-APPLE-OMIT-YEAR')}-`);
+  const params = withParams(line?.params ?? '', {
+    VALUE: isNew && !isDate ? 'text' : '',
+    ...(!omitsYear && { 'X-APPLE-OMIT-YEAR': '' }),
+  });
+
+  if (line) card.change(line, text ? { value, params } : undefined);
+  else card.set('BDAY', value, params);
 }
 
 export function displayName({ given, family, company, items }: Fields): string {
@@ -112,15 +148,17 @@ function renamed(shown: string, was: Fields, is: Fields): string {
 }
 
 export function writeFields(card: Component, was: Fields, is: Fields): void {
-  const items = is.items.filter(({ parts }) => parts.join('').trim());
+  const isUntouched = (item: Item): boolean => was.items.includes(item); // an address may have only a LABEL
+  const items = is.items.filter((item) => isUntouched(item) || item.parts.join('').trim());
+  const lacksName = !card.first('N') && card.word('VERSION') !== '4.0'; // 3.0 requires it
 
-  if (is.given !== was.given || is.family !== was.family || !card.first('N')) setParts(card, 'N', 5, [is.family, is.given]);
-  if (displayName(is) !== displayName(was) || !card.text('FN')) card.set('FN', escapeText(renamed(card.text('FN'), was, is)));
+  if (is.given !== was.given || is.family !== was.family || lacksName) setParts(card, 'N', 5, [is.family, is.given]);
+  if (displayName(is) !== displayName(was) || !card.text('FN'))
+    card.setFirst('FN', escapeText(renamed(card.text('FN'), was, is)));
   if (is.company !== was.company) setParts(card, 'ORG', 1, [is.company]);
-  if (is.jobTitle !== was.jobTitle) card.set('TITLE', escapeText(is.jobTitle.trim()));
-  if (is.notes !== was.notes) card.set('NOTE', escapeText(is.notes));
-  if (is.birthday !== was.birthday)
-    card.set('BDAY', card.word('VERSION') === '4.0' ? is.birthday.replaceAll('-', '') : is.birthday);
+  if (is.jobTitle !== was.jobTitle) card.setFirst('TITLE', escapeText(is.jobTitle.trim()));
+  if (is.notes !== was.notes) card.setFirst('NOTE', escapeText(is.notes));
+  if (is.birthday !== was.birthday) writeBirthday(card, is.birthday.trim());
   if (is.photo !== was.photo) setPhoto(card, is.photo);
   for (const { line } of was.items)
     if (line && !items.some((item) => item.line === line))

@@ -1,6 +1,8 @@
 /* Groups of contacts.  Apple's programs and vCard 4 have a card for each group, which lists its members; Thunderbird and Google
  * name the groups in each contact's CATEGORIES.  Both are shown and edited, and a new group is a card. */
-import type { Collection } from '../collections.ts';
+import { distinct, isAddress } from '../../mail/compose/addresses.ts';
+import type { Address } from '../../mail/types.ts';
+import { type Collection, withoutMailto } from '../collections.ts';
 import { type Component, escapeText, parse, partsOf, unescapeText } from '../content.ts';
 import { fetchResource, newResource, remove, save } from '../resources.ts';
 import { type Contact, newCard } from './cards.ts';
@@ -25,7 +27,9 @@ export function categoriesOf(card: Component): string[] {
 }
 
 export function setCategories(card: Component, names: string[]): void {
-  if (names.join('\n') !== categoriesOf(card).join('\n')) card.set('CATEGORIES', [...new Set(names)].map(escapeText).join());
+  const [was, is] = [categoriesOf(card), names].map((list) => [...new Set(list)].map(escapeText).join());
+
+  if (is !== was) card.set('CATEGORIES', is ?? '', card.first('CATEGORIES')?.params);
 }
 
 export function groupsOf(all: Contact[]): Group[] {
@@ -49,6 +53,17 @@ export function groupsOf(all: Contact[]): Group[] {
   );
 
   return [...cards, ...categories].sort((a, b) => a.name.localeCompare(b.name));
+}
+
+/* Returns an address of each member that has one.  A group of vCard 4 may also list bare addresses. */
+export function addressesOf({ card, members }: Group): Address[] {
+  const listed = MEMBERS.flatMap((name) => card?.card.all(name) ?? []).filter(({ value }) => /^mailto:/i.test(value));
+  const all = [
+    ...members.map(({ name, emails }) => ({ name, email: emails.find(isAddress) ?? '' })),
+    ...listed.map(({ value }) => ({ name: null, email: withoutMailto(value) })),
+  ];
+
+  return distinct(all.filter(({ email }) => isAddress(email)));
 }
 
 async function changeCard(href: string, change: (card: Component) => void): Promise<void> {
@@ -79,7 +94,7 @@ export async function setMember(group: Contact, uid: string, isMember: boolean):
 /* Without a name, deletes the group.  Its members stay. */
 export async function renameGroup({ card, name: old, members }: Group, name?: string): Promise<void> {
   if (card && name)
-    await changeCard(card.href, (stored) => stored.set('FN', escapeText(name)).set('N', `${escapeText(name)};;;;`));
+    await changeCard(card.href, (stored) => stored.setFirst('FN', escapeText(name)).setFirst('N', `${escapeText(name)};;;;`));
   else if (card) await remove(card.href);
   else
     for (const { href } of members)

@@ -15,9 +15,14 @@ export function photoOf(card: Component): string {
   return /^[A-Za-z\d+/=]+$/.test(value) ? value : '';
 }
 
+/* Further photos stay, unless the photo is removed. */
 export function setPhoto(card: Component, jpeg: string): void {
-  if (card.word('VERSION') === '4.0') card.set('PHOTO', jpeg && `data:image/jpeg;base64,${jpeg}`);
-  else card.set('PHOTO', jpeg, ';ENCODING=b;TYPE=JPEG');
+  const isUri = card.word('VERSION') === '4.0';
+  const [value, params] = isUri ? [`data:image/jpeg;base64,${jpeg}`, ''] : [jpeg, ';ENCODING=b;TYPE=JPEG'];
+  const line = card.first('PHOTO');
+
+  if (line && jpeg) card.change(line, { value, params });
+  else card.set('PHOTO', jpeg && value, params);
 }
 
 /* Returns the middle of a picture as a small JPEG, in base64. */

@@ -12,7 +12,7 @@ import { Section } from '../../mail/sidebar/sidebar.tsx';
 import type { MenuItem } from '../../menu.tsx';
 import { addCollection, collectionMenu } from '../collection_menu.tsx';
 import { addressBooks, type Collection } from '../collections.ts';
-import { createGroup, type Group, renameGroup } from './groups.ts';
+import { addressesOf, createGroup, type Group, renameGroup } from './groups.ts';
 import { startContact } from './page.tsx';
 import { currentPlace, pageOf, useContents } from './place.ts';
 
@@ -31,8 +31,7 @@ async function addGroup(books: Collection[]): Promise<void> {
 }
 
 function groupMenu(group: Group): MenuItem[] {
-  const { name, members } = group;
-  const to = members.flatMap((member) => member.emails.slice(0, 1).map((email) => ({ name: member.name, email })));
+  const { name } = group;
   const question = {
     title: t('Delete “{name}”?', { name }),
     text: t('Its contacts stay in the address book.'),
@@ -40,7 +39,7 @@ function groupMenu(group: Group): MenuItem[] {
   };
 
   return [
-    { label: t('Write to the group'), icon: Mail, run: () => compose({ to }) },
+    { label: t('Write to the group'), icon: Mail, run: () => compose({ to: addressesOf(group) }) },
     {
       label: t('Rename…'),
       icon: Pencil,

@@ -2,12 +2,13 @@
 import { fold } from '../../format.ts';
 import { addressBooks } from '../../groupware/collections.ts';
 import { loadAllCards } from '../../groupware/contacts/cards.ts';
+import { addressesOf, groupsOf } from '../../groupware/contacts/groups.ts';
 import { me, onUserChange } from '../../node.ts';
 import { observable } from '../../observable.ts';
 import { type Colleague, loadColleagues, searchColleagues } from '../contacts.ts';
 import { call } from '../jmap.ts';
 import type { Address, Email, Filter } from '../types.ts';
-import { isAddress } from './addresses.ts';
+import { distinct, isAddress } from './addresses.ts';
 
 declare module '../types.ts' {
   interface Responses {
@@ -20,7 +21,15 @@ interface Contact extends Colleague {
   words: string; // folded, each after a space
 }
 
+/* A contact, or a group of contacts, which has no address of its own. */
+export interface Suggestion {
+  name: string | null;
+  addresses: Address[];
+  group?: { missing: number }; // members without an address
+}
+
 const SHOWN = 8;
+const GROUPS_SHOWN = 3;
 const RECENT = 250; // messages of the inbox
 const FOUND_MAX = 20; // messages of a search
 const SCORES = { card: 4, recipient: 3, colleague: 2, sender: 0.01 };
@@ -30,6 +39,7 @@ export const contactsVersion = observable(0);
 
 const known = new Map<string, Contact>(); // by address in lower case
 let inAddressBooks = new Map<string, Contact>(); // the same; apart, because a card can be changed or deleted
+let groups: (Suggestion & { words: string })[] = [];
 const searched = new Set<string>();
 let isLoaded = false;
 
@@ -37,6 +47,7 @@ onUserChange(() => {
   isLoaded = false;
   known.clear();
   inAddressBooks.clear();
+  groups = [];
   searched.clear();
 });
 
@@ -48,7 +59,8 @@ function wordsOf(unfolded: string): string {
 
 async function readAddressBooks(): Promise<void> {
   const requester = me.get()?.user;
-  const found = (await loadAllCards()).flatMap(({ name, emails, card }) =>
+  const cards = await loadAllCards();
+  const found = cards.flatMap(({ name, emails, card }) =>
     emails.filter(isAddress).map((email): [string, Contact] => {
       const words = wordsOf(`${name} ${email} ${card.text('NICKNAME')} ${card.text('ORG').replaceAll(';', ' ')}`);
 
@@ -58,6 +70,12 @@ async function readAddressBooks(): Promise<void> {
 
   if (requester !== me.get()?.user) return;
   inAddressBooks = new Map(found);
+  groups = groupsOf(cards).map((group) => ({
+    name: group.name,
+    addresses: addressesOf(group),
+    group: { missing: group.members.filter(({ emails }) => !emails.some(isAddress)).length },
+    words: wordsOf(group.name),
+  }));
   contactsVersion.set(contactsVersion.get() + 1);
 }
 
@@ -139,17 +157,20 @@ export function rememberRecipients(addresses: Address[]): void {
   add(addresses, SCORES.recipient);
 }
 
-/* Returns the best contacts that have a word beginning with each typed word, except those in `chosen`. */
-export function matchContacts(typed: string, chosen: Address[]): Address[] {
+/* Returns the best contacts that have a word beginning with each typed word, and then such groups.  Those in `chosen` are left out. */
+export function matchContacts(typed: string, chosen: Address[]): Suggestion[] {
   const wanted = fold(typed).match(/[^\s,"<>]+/g) ?? [];
   const except = new Set(chosen.map(({ email }) => email.toLowerCase()));
+  const isMatch = ({ words }: { words: string }): boolean => wanted.every((word) => words.includes(` ${word}`));
 
   if (!wanted.length) return [];
-  return candidates()
-    .filter(({ words, email }) => wanted.every((word) => words.includes(` ${word}`)) && !except.has(email.toLowerCase()))
+  const lists = groups.filter((group) => isMatch(group) && distinct(group.addresses, chosen).length > 0).slice(0, GROUPS_SHOWN);
+  const people = candidates()
+    .filter((contact) => isMatch(contact) && !except.has(contact.email.toLowerCase()))
     .sort((a, b) => b.score - a.score)
-    .slice(0, SHOWN)
-    .map(({ name, email }) => ({ name, email }));
+    .slice(0, SHOWN - lists.length);
+
+  return [...people.map(({ name, email }) => ({ name, addresses: [{ name, email }] })), ...lists];
 }
 
 /* Asks the node for contacts that loadContacts() does not get: colleagues in a large domain, and people in older mail. */

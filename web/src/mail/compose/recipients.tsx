@@ -3,11 +3,11 @@ import { X } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 
-import { t } from '../../i18n.ts';
+import { plural, t } from '../../i18n.ts';
 import { Avatar, IconButton } from '../../icon.tsx';
 import type { Address } from '../types.ts';
 import { distinct, formatAddress, isAddress, parseAddresses } from './addresses.ts';
-import { contactsVersion, loadContacts, matchContacts, searchContacts } from './completion.ts';
+import { contactsVersion, loadContacts, matchContacts, type Suggestion, searchContacts } from './completion.ts';
 
 const SEARCH_DELAY_MS = 200;
 
@@ -31,6 +31,21 @@ function Chip({ address, isRefused, onEdit, onRemove }: ChipProps): JSX.Element 
       {name && name !== email && <bdi class="recipient-name">{name}</bdi>} <bdi class="recipient-email">{email}</bdi>
       <IconButton icon={X} label={t('Remove {name}', { name: email })} onClick={onRemove} />
     </li>
+  );
+}
+
+function Suggested({ name, addresses, group }: Suggestion): JSX.Element {
+  const email = addresses[0]?.email ?? '';
+
+  return (
+    <>
+      <Avatar name={name} email={group ? (name ?? '') : email} />
+      {name && <strong>{name}</strong>}{' '}
+      <span class="quiet">
+        {group ? plural('group of {n} address', 'group of {n} addresses', addresses.length) : email}
+        {group?.missing ? ` · ${plural('{n} member has none', '{n} members have none', group.missing)}` : ''}
+      </span>
+    </>
   );
 }
 
@@ -103,7 +118,7 @@ export function Recipients({ label, addresses, refused = [], onChange, children 
     if (event.isComposing || event.ctrlKey || event.metaKey) return;
     if (choices.length && key === 'ArrowDown') setPicked((active + 1) % choices.length);
     else if (choices.length && key === 'ArrowUp') setPicked((active > 0 ? active : choices.length) - 1);
-    else if (choice && (key === 'Enter' || (key === 'Tab' && !event.shiftKey))) add([choice]);
+    else if (choice && (key === 'Enter' || (key === 'Tab' && !event.shiftKey))) add(choice.addresses);
     else if (key === 'Enter') add(parseAddresses(text));
     else if (key === 'Escape' && text) type('');
     else if (key === 'Backspace' && !text && last) remove(last);
@@ -146,20 +161,19 @@ export function Recipients({ label, addresses, refused = [], onChange, children 
           onPaste={onPaste}
         />
         <div id={`${id}-list`} role="listbox" aria-label={t('Suggested recipients')} hidden={!choices.length}>
-          {choices.map((address, i) => (
+          {choices.map((suggestion, i) => (
             <div
-              key={address.email}
+              key={i}
               id={`${id}-${i}`}
               role="option"
               tabIndex={-1}
               aria-selected={i === active}
               onMouseDown={(event) => {
                 event.preventDefault(); // the field keeps the focus
-                add([address]);
+                add(suggestion.addresses);
               }}
             >
-              <Avatar {...address} />
-              {address.name && <strong>{address.name}</strong>} <span class="quiet">{address.email}</span>
+              <Suggested {...suggestion} />
             </div>
           ))}
         </div>
