@@ -16,7 +16,7 @@ from test_pages import MODULES
 PROGRAM = """
 import fs from 'node:fs';
 import { loadCatalogue } from './i18n.ts';
-import { readCalendar, writeReply } from './mail/invitation/calendar.ts';
+import { decodeCalendar, readCalendar, readEvents, writeReply } from './mail/invitation/calendar.ts';
 import { describeRecurrence, describeTime } from './mail/invitation/wording.ts';
 import { decodeText } from './mail/viewers/charset.ts';
 import { fileName, kindOf } from './mail/viewers/file_name.ts';
@@ -24,7 +24,7 @@ import { parseTnef } from './mail/viewers/tnef.ts';
 
 const NOW = new Date('2027-01-01T00:00:00Z');
 const minute = (time) => new Date(time).toISOString().slice(0, 16);
-const read = (bytes) => readCalendar(bytes, undefined, NOW.getTime());
+const read = (bytes) => readCalendar(decodeCalendar(bytes), NOW.getTime());
 const functions = {
   decodeText,
   name: (name, type) => [fileName({ name, type }), kindOf({ name, type })],
@@ -38,6 +38,8 @@ const functions = {
   series: (bytes, { schedule } = read(bytes)) =>
     [describeRecurrence(schedule), schedule.recurrence.upcoming.map(minute).join(' ')],
   reply: (bytes, event = read(bytes)) => [event.organizer.email, writeReply(event, event.attendees[0], 'TENTATIVE', NOW)],
+  events: (bytes) => [...readEvents(decodeCalendar(bytes), 0)].map(({ uid, positions }) => `${uid} ${positions}`),
+  guest: (bytes, [{ name, email }] = read(bytes).attendees) => [name, email],
   survives(bytes) {
     let schedule;
     try { schedule = read(bytes)?.schedule; } catch { return false; }
@@ -191,6 +193,40 @@ class Formats(unittest.TestCase):
                     ["Every day, until 6 Jan 2027", "2027-01-05T00:00 2027-01-06T00:00"]),
                    (series("YEARLY", start="DTSTART;VALUE=DATE:19900301"),
                     ["Every year", "2027-03-01T00:00 2028-03-01T00:00 2029-03-01T00:00"]))
+
+    def test_the_next_dates_are_those_that_the_node_finds(self):
+        def weekly(*instances):
+            lines = [line for day, moved, more in instances for line in (
+                "END:VEVENT", "BEGIN:VEVENT", "UID:horn-1", f"RECURRENCE-ID{more}:202701{day}T090000Z",
+                f"DTSTART:202701{moved}T090000Z")]
+            return calendar(BERLIN, "RRULE:FREQ=WEEKLY;COUNT=4", "EXDATE:20270112T090000Z", *lines)
+
+        def days(*numbers):
+            return ["Every week on Tuesday, 4 times", " ".join(f"2027-01-{day}T09:00" for day in numbers)]
+
+        self.check("series",
+                   (weekly(("06", "07", ""), ("12", "13", "")), days("05", "19", "26")),
+                   (weekly(("26", "02", "")), days("02", "05", "19")),
+                   (weekly(("19", "21", ";RANGE=THISANDFUTURE")), days("05", "21", "28")),
+                   (calendar("DTSTART:20270131T150000Z", "RRULE:FREQ=MONTHLY;BYMONTHDAY=-1"),
+                    ["Every month on the last day", "2027-01-31T15:00 2027-02-28T15:00 2027-03-31T15:00"]))
+
+    def test_each_event_of_a_file_is_read(self):
+        two = calendar(BERLIN, "END:VEVENT", "BEGIN:VEVENT", "UID:b", BERLIN, "END:VEVENT", "BEGIN:VEVENT", "UID:horn-1",
+                       "RECURRENCE-ID:20270105T090000Z")
+        self.check("events", (two, ["horn-1 0,2", "b 1"]),
+                   (calendar(BERLIN) + calendar(BERLIN).replace(b"horn-1", b"c"), ["horn-1 0", "c 0"]))
+
+    def test_odd_addresses_of_guests_are_read(self):
+        self.check("guest", *[(calendar(BERLIN, f"ATTENDEE{line}"), wanted) for line, wanted in (
+            (":MAILTO:o%27brien%40example.net", [None, "o'brien@example.net"]),
+            (":mailto:zo%C3%AB@example.net?subject=Hello", [None, "zoë@example.net"]),
+            (":mailto:100%@example.net", [None, "100%@example.net"]),
+            (":mailto:mailto:a@example.net", [None, "a@example.net"]),
+            (":mailto:Ann <a@example.net>", [None, "a@example.net"]),
+            (':<mailto:a@example.net>', [None, "a@example.net"]),
+            (';CN="Doe\\, Ann":a@example.net', ["Doe, Ann", "a@example.net"]),
+            (";CN=Ann:invalid:nomail", ["Ann", ""]))])
 
     def test_a_reply_names_the_instance_and_one_attendee(self):
         zone = outlook_zone("Z")

@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import unittest
+import zipfile
 
 from case import ADA, BOB, PASSWORDS, needs
 from nodes import Cluster, Member, until
@@ -17,11 +18,12 @@ from support.dav_cluster import conflict_notices, converge
 from support.feed_server import FeedServer, feed
 from support.https_server import ALLOW
 from support.marionette import Marionette
-from support.meetings import answers, attendee, await_queues, unfolded, with_method
+from support.meetings import answered, answers, attendee, await_queues, unfolded, with_method, with_override
 from support.office_week import ROOM, appointment, furnish
 from test_pages import MODULES, Flow, url_of
 
 MARKUP = "<img src=https://evil.example/x onerror=top.ran=1>"
+TEAM, UNKNOWN = "team@example.org", "nobody@example..org"
 BUILT = pathlib.Path(__file__).resolve().parents[2] / "web" / "built"
 
 
@@ -42,6 +44,12 @@ def texts(dav, calendar=None):
     calendar = calendar or dav.calendar
     found = [unfolded(text) for text in dav.multiget(calendar, *dav.etags(calendar)).values()]
     return {re.search(r"(?m)^SUMMARY:(.*)\r", text)[1]: text for text in found}
+
+
+def path_of(dav, title):
+    found = dav.multiget(dav.calendar, *dav.etags(dav.calendar))
+    name, = (name for name, text in found.items() if f"SUMMARY:{title}\r" in text)
+    return dav.calendar + name
 
 
 def times(dav, title):
@@ -149,6 +157,124 @@ class Calendar(unittest.TestCase):
         self.assertEqual(times(self.ada, "Retro"), [f"{day} 1500-1600" for day in ("06", "13", "20", "27")])
         self.assertEqual("".join(self.ada.query(self.ada.calendar, "20400706T000000Z", "20400707T000000Z", True).values())
                          .count("DESCRIPTION:Cake"), 1)
+
+    def test_an_edit_of_a_series_changes_nothing_else(self):
+        self.start("north")
+
+        def berlin(day, hour):
+            return f";TZID=Europe/Berlin:204007{day:02}T{hour}0000"
+
+        def course(uid, hour):
+            series = appointment(uid, 1, f"{hour}00", f"{hour + 1}00", rrule="FREQ=WEEKLY;BYDAY=TU;COUNT=4",
+                                 exdate=berlin(24, hour))
+            return with_override(series, uid, summary=f"{uid} exam", recurrence_id=berlin(17, hour), dtstart=berlin(18, hour),
+                                 dtend=berlin(18, hour + 1))
+
+        self.ada.put(self.ada.calendar + "latin.ics", course("Latin", 16))
+        self.ada.put(self.ada.calendar + "greek.ics", course("Greek", 17))
+        self.flow("calendar_exceptions").run()
+        self.assertEqual([times(self.ada, title) for title in ("Latin", "Old Latin", "Latin exam", "Greek", "Greek exam")],
+                         [["03 1400-1500"], ["12 1400-1500"], ["18 1400-1500"],
+                          ["03 1500-1630", "10 1500-1630"], ["18 1500-1630"]])
+        self.assertEqual(times(self.ada, "Invoices"), ["31 0700-0800"])
+        self.assertIn("RRULE:FREQ=MONTHLY;BYMONTHDAY=-1\r", texts(self.ada)["Invoices"])
+
+    def test_a_new_place_resets_no_answers_but_a_new_time_does(self):
+        self.start("north")
+
+        def bobs_answers(dav):
+            found = dav.query(dav.calendar, "20400701T000000Z", "20400801T000000Z", expand=True).values()
+            blocks = [block for block in unfolded("".join(found)).split("BEGIN:VEVENT") if "SUMMARY:Choir\r" in block]
+            return sorted((re.search(r"DTSTART:204007(\d\d)", block)[1], re.search(r"LOCATION:(\w+)", block)[1],
+                           *answers(block, BOB)) for block in blocks if "STATUS:CANCELLED" not in block)
+
+        def await_answers(*wanted):
+            for dav in (self.ada, self.bob):
+                until(lambda dav=dav: f"{wanted}, not {bobs_answers(dav)}", lambda dav=dav: bobs_answers(dav) == list(wanted))
+
+        self.ada.put(self.ada.calendar + "choir.ics",
+                     appointment("Choir", 0, "1600", "1700", rrule="FREQ=WEEKLY;COUNT=3", location="Hall",
+                                 organizer=f"mailto:{ADA}", attendee=attendee(BOB)))
+        until("Bob has the meeting", lambda: "Choir" in texts(self.bob))
+        self.bob.put(path_of(self.bob, "Choir"), answered(texts(self.bob)["Choir"], BOB, "ACCEPTED"))
+        await_answers(*[(day, "Hall", "ACCEPTED") for day in ("02", "09", "16")])
+        self.flow("calendar_answers").run()
+        await_answers(("02", "Roof", "ACCEPTED"), ("09", "Cellar", "ACCEPTED"), ("16", "Cellar", "NEEDS-ACTION"))
+
+    def test_availability_covers_every_date_and_a_room_is_asked_again(self):
+        self.start("north")
+        blocker = self.bob.calendar + "talk.ics"
+
+        def await_room(answer):
+            until(f"the room has {answer}", lambda: answers(texts(self.ada)["Jour fixe"], ROOM) == [answer])
+
+        def booking(organizer, title, day, **more):
+            return appointment(title, day, "1600", "1700", organizer=f"mailto:{organizer}", attendee=attendee(ROOM), **more)
+
+        self.bob.put(blocker, booking(BOB, "Talk", 14))
+        until("the room is booked", lambda: answers(texts(self.bob)["Talk"], ROOM) == ["ACCEPTED"])
+        self.ada.put(self.ada.calendar + "jour.ics", booking(ADA, "Jour fixe", 0, rrule="FREQ=WEEKLY;COUNT=4"))
+        await_room("DECLINED")
+        self.flow("calendar_availability").run(
+            free_the_room=lambda: (self.bob.request("DELETE", blocker).expect(204), await_queues(self.node)))
+        await_room("ACCEPTED")
+
+    def test_groups_are_invited_and_an_assistant_invites_for_the_owner(self):
+        self.start("north")
+        self.node.cli("alias", "set", TEAM, "--members", BOB)
+        self.bob.share(self.bob.calendars + "projects/", ADA, "read-write").expect(204)
+        self.ada.put(self.ada.contacts + "board.vcf", card("board", version="4.0", kind="group", fn="Board",
+                                                           member=["urn:uuid:Grace", f"mailto:{UNKNOWN}"]))
+
+        def accept():
+            until("Bob has the meeting", lambda: "All hands" in texts(self.bob))
+            self.bob.put(path_of(self.bob, "All hands"), answered(texts(self.bob)["All hands"], BOB, "ACCEPTED"))
+
+        self.flow("calendar_groups", team=TEAM, owner=BOB, unknown=UNKNOWN, room=ROOM).run(accept=accept)
+        self.assertIn(f"{self.bob.calendars}{ADA},family/", self.bob.collections())
+        until("the room has accepted Bob's meeting",
+              lambda: answers(texts(self.bob, self.bob.calendars + "projects/")["For Bob"], ROOM) == ["ACCEPTED"])
+        self.assertRegex(texts(self.bob, self.bob.calendars + "projects/")["For Bob"], f"(?m)^ORGANIZER.*:mailto:{BOB}")
+
+    def test_default_reminders_birthdays_html_notes_and_an_archive(self):
+        self.start("north")
+        notes = r'<p>Bring <b>cake</b> &amp\; tea</p><ul><li><a href="https://example.net/a">Agenda</a></li></ul>\nJoin\nnow'
+        self.ada.put(self.ada.calendar + "html.ics", appointment("Grüße", 6, "1000", "1100", description=notes))
+        self.ada.put(self.ada.contacts + "lise.vcf", card("Lise Meitner", bday="1978-07-07"))
+        archive = self.node.folder / "google.zip"
+        with zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as file:
+            file.writestr("ada@example.org.ics", appointment("From Google", 6, "1400", "1500"))
+        self.flow("calendar_settings", archive=str(archive)).run()
+        found = texts(self.ada)
+        self.assertEqual([re.findall(r"TRIGGER:(.*)\r", found[title]) for title in ("Timed", "Whole day")],
+                         [["-PT60M"], ["-PT900M"]])
+        self.assertLessEqual({f"DESCRIPTION:{notes}", "LOCATION:Garden"}, set(found["Grüße"].splitlines()))
+
+    def test_each_event_of_a_message_has_a_card_that_follows_the_calendar(self):
+        self.start("north")
+
+        def meeting(title, day, **more):
+            return appointment(title, day, "1600", "1700", organizer=f"mailto:{BOB}", attendee=attendee(ADA), **more)
+
+        def both(first, second):
+            return first.replace("END:VCALENDAR\r\n", second[second.index("BEGIN:VEVENT"):])
+
+        def apply(text, method):
+            self.ada.request("POST", self.ada.calendar, with_method(text, method), {"Content-Type": "text/calendar"},
+                             query="apply").expect(204)
+
+        self.node.deliver(
+            invitation("Two meetings", both(meeting("Part one", 0), meeting("Part two", 1))),
+            invitation("Other place", meeting("Part one", 0, location="Roof", dtstamp="20270102T000000Z")),
+            invitation("No UID", appointment("Ferry", 6, "1200", "1300").replace("UID:Ferry\r\n", ""), "PUBLISH"),
+            invitation("Tickets", both(appointment("Flight out", 5, "0600", "0700"),
+                                       appointment("Flight home", 6, "0600", "0700")), "PUBLISH"))
+        self.flow("calendar_cards").run(cancel=lambda: apply(meeting("Part two", 1, sequence=1), "CANCEL"),
+                                        delete=lambda: self.ada.request("DELETE", path_of(self.ada, "Flight home")).expect(204))
+        found = texts(self.ada)
+        self.assertEqual((answers(found["Part one"], ADA), answers(found["Part two"], ADA)), (["ACCEPTED"], ["TENTATIVE"]))
+        self.assertLessEqual({"LOCATION:Roof", "TRIGGER:-PT15M"}, set(found["Part one"].splitlines()))
+        self.assertLessEqual({"Flight out", "Ferry"}, found.keys())
 
     def test_an_outsiders_invitation_its_update_and_its_cancellation(self):
         self.start("north")

@@ -1,4 +1,4 @@
-"""The browser's edits of events, without a browser: series, and the reader of content lines."""
+"""The browser's edits, without a browser: series, contacts, and the reader of content lines."""
 
 import random
 import unittest
@@ -16,14 +16,15 @@ EDIT = """(() => {
   const series = new m.Series(m.parse(given.text), { group: '', name: '', params: '', value: given.id });
   const was = series.draft();
   const when = { ...was.when, start: was.when.start + given.hours * 3600000, end: was.when.end + given.hours * 3600000 };
-  const is = { ...was, when, rule: given.rule ?? m.withStart(was.rule, was.when.start, when.start) };
+  const moved = series.retimed(was, was, when);
+  const is = { ...moved, rule: given.rule ?? moved.rule };
   const rest = given.scope === 'following' && series.following('new');
 
   if (rest) series.deleteFollowing();
   (rest || series).change(was, is, rest ? 'all' : given.scope);
   return [series, rest].filter(Boolean).map(({ root }) => String(root));
 })()"""
-MODULES = ("groupware/calendar/series.ts", "groupware/calendar/rule.ts", "groupware/content.ts")
+MODULES = ("groupware/calendar/series.ts", "groupware/content.ts")
 TIMES = ("DTSTART", "RRULE", "EXDATE", "RECURRENCE-ID")
 
 
@@ -63,8 +64,52 @@ class Series(unittest.TestCase):
         self.assertEqual(edit("all", 0, text, "20400307T080000Z", "FREQ=WEEKLY;BYDAY=TU,TH"),
                          [["DTSTART 20400306T090000", "RRULE:FREQ=WEEKLY;BYDAY=TU,TH"]])
 
+    def test_another_weekday_takes_the_exceptions_and_the_rest_of_the_count(self):
+        self.assertEqual(edit("following", 0, rule="FREQ=WEEKLY;BYDAY=TH;COUNT=8")[1], [
+            "DTSTART 20400329T090000", "DTSTART 20400417T150000", "EXDATE 20400412T090000", "RECURRENCE-ID 20400419T090000",
+            "RRULE:FREQ=WEEKLY;BYDAY=TH;COUNT=5"])
+
+    def test_a_further_weekday_leaves_the_exceptions_where_they_are(self):
+        self.assertEqual(set(edit("all", 0, rule="FREQ=WEEKLY;BYDAY=MO,TH;COUNT=16")[0]) - set(edit("all", 0)[0]),
+                         {"RRULE:FREQ=WEEKLY;BYDAY=MO,TH;COUNT=16"})
+
+    def test_a_new_time_for_a_moved_date_leaves_the_weekday_of_the_series(self):
+        self.assertLessEqual({"DTSTART 20400305T160000", "DTSTART 20400417T160000", "RRULE:FREQ=WEEKLY;BYDAY=MO;COUNT=8"},
+                             set(edit("all", 1, occurrence="20400416T070000Z")[0]))
+
+    def test_the_first_date_of_a_range_changes_alone_and_a_later_split_takes_the_range_along(self):
+        text = SERIES.replace("RECURRENCE-ID:20400416T070000Z", "RECURRENCE-ID;RANGE=THISANDFUTURE:20400416T070000Z")
+        rest = {"DTSTART 20400424T150000", "RECURRENCE-ID;TZID=Europe/Berlin;RANGE=THISANDFUTURE:20400423T090000"}
+        self.assertEqual(set(edit("one", 1, text, "20400416T070000Z")[0]) - set(edit("all", 0)[0]),
+                         {"DTSTART 20400417T160000", *rest})
+        self.assertLessEqual(rest, set(edit("following", 0, text, "20400423T070000Z")[1]))
+
     def test_without_its_rule_only_the_occurrence_remains(self):
         self.assertEqual(edit("all", 0, rule=""), [["DTSTART 20400326T090000"]])
+
+
+class Cards(unittest.TestCase):
+    def test_an_edit_of_a_vcard_4_replaces_only_what_was_edited(self):
+        lines = ["VERSION:4.0", "UID:urn:uuid:1", "FN;ALTID=1;LANGUAGE=de:Anna Alt", "FN;ALTID=1;LANGUAGE=ru:Анна",
+                 "N;SORT-AS=Alt:Alt;Anna,Maria;;;", "TITLE;LANGUAGE=de:Chefin", "TITLE;LANGUAGE=en:Boss",
+                 "NOTE:One", "NOTE:Two",
+                 'TEL;VALUE=uri;TYPE="voice,home";PREF=1:tel:+49-30-1', 'ADR;LABEL="Main St. 1":;;;;;;', "BDAY:--0415",
+                 'ADR;GEO="geo:1,2":;;Yard,Main St. 1;Bonn;;;', "GENDER:F", "CATEGORIES;PREF=1:a", "CATEGORIES:b"]
+        after = evaluate(("groupware/contacts/fields.ts", "groupware/contacts/groups.ts", "groupware/content.ts"), """(() => {
+          const card = m.parse(given);
+          const was = m.readFields(card);
+          const [phone, labelled, address] = was.items;
+          const items = [{ ...phone, type: 'work', parts: ['+49 30 2'] }, labelled,
+                         { ...address, parts: address.parts.with(3, 'Kiel') }];
+
+          m.writeFields(card, was, { ...was, family: 'Neu', jobTitle: 'Leiterin', notes: 'A\\nB', birthday: '--04-16', items });
+          m.setCategories(card, ['a', 'b', 'a']);
+          return String(card.remove('REV'));
+        })()""", "\r\n".join(["BEGIN:VCARD", *lines, "END:VCARD"])).splitlines()[1:-1]
+        self.assertEqual([new for old, new in zip(lines, after, strict=True) if new != old], [
+            "FN;ALTID=1;LANGUAGE=de:Anna Neu", "N;SORT-AS=Alt:Neu;Anna,Maria;;;", "TITLE;LANGUAGE=de:Leiterin", r"NOTE:A\nB",
+            "TEL;VALUE=uri;PREF=1;TYPE=work;TYPE=voice:tel:+49-30-2", "BDAY:--0416",
+            'ADR;GEO="geo:1,2":;;Yard,Main St. 1;Kiel;;;'])
 
 
 class Lines(unittest.TestCase):

@@ -3,7 +3,7 @@ import { Download, Pencil, RefreshCw, Share2, Trash2, Upload } from 'lucide-stat
 import type { JSX } from 'preact';
 
 import { showDialog, showForm, showModal } from '../dialog.tsx';
-import { size } from '../format.ts';
+import { join, size } from '../format.ts';
 import { Field, type FormValues } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
 import { saveBytes } from '../mail/viewers/download.tsx';
@@ -11,6 +11,7 @@ import type { MenuItem } from '../menu.tsx';
 import { RequestError } from '../node.ts';
 import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
 import { showToast } from '../notices.tsx';
+import { defaultReminders, describeReminder, offeredReminders, writeDefaultReminders } from './calendar/alarms.ts';
 import { COLOURS, type Collection, calendars, type HomeSet, noteChange, SUBSCRIBED } from './collections.ts';
 import { documentOf, escapeXml, find, findAll, hasStatus, prop, send, textOf, xml } from './dav.ts';
 import { remove } from './resources.ts';
@@ -111,11 +112,43 @@ export async function subscribe(): Promise<void> {
   );
 }
 
-async function edit({ href, name, colour, isCalendar }: Collection): Promise<void> {
+const joinedReminders = (calendar: Collection, isAllDay: boolean): string => defaultReminders(calendar, isAllDay).join();
+const splitReminders = (joined: string): number[] => (joined ? joined.split(',').map(Number) : []);
+const reminderField = (isAllDay: boolean): string => (isAllDay ? 'allDayReminder' : 'reminder');
+
+/* Another client may have set one that is not offered here, or several. */
+function DefaultReminder({ calendar, isAllDay }: { calendar: Collection; isAllDay: boolean }): JSX.Element {
+  const initial = joinedReminders(calendar, isAllDay);
+  const describe = (joined: string): string =>
+    join(splitReminders(joined).map((minutes) => describeReminder(minutes, isAllDay)));
+
+  return (
+    <Field
+      name={reminderField(isAllDay)}
+      label={isAllDay ? t('Default reminder for all-day events') : t('Default reminder')}
+      hint={isAllDay ? undefined : t('New events get it, and so do invitations that you accept.')}
+      initial={initial}
+      choices={[...new Set(['', ...offeredReminders(isAllDay).map(String), initial])].map((joined) => [
+        joined,
+        describe(joined) || t('No reminder'),
+      ])}
+    />
+  );
+}
+
+async function edit(collection: Collection): Promise<void> {
+  const { href, name, colour, isCalendar, isBirthdays, isOwn, isWritable } = collection;
+  const kinds = isBirthdays ? [true] : isCalendar && isOwn && isWritable ? [false, true] : []; // of default reminders: is it for all-day events?
+
   async function store(values: FormValues): Promise<void> {
     const changes = { colour: values.colour, name: values.name === name ? undefined : values.name };
+    const reminders = kinds.flatMap((isAllDay) => {
+      const chosen = values[reminderField(isAllDay)] ?? '';
 
-    if (changes.name || changes.colour) await send('PROPPATCH', href, xml('d:propertyupdate', setting(changes)));
+      return chosen === joinedReminders(collection, isAllDay) ? [] : writeDefaultReminders(splitReminders(chosen), isAllDay);
+    });
+
+    if (changes.name || changes.colour) await send('PROPPATCH', href, xml('d:propertyupdate', setting(changes, ...reminders)));
     await noteChange(href);
   }
 
@@ -123,7 +156,12 @@ async function edit({ href, name, colour, isCalendar }: Collection): Promise<voi
     t('Edit “{name}”', { name }),
     t('Save'),
     store,
-    <NameAndColour name={name} colour={isCalendar ? colour : ''} />,
+    <>
+      <NameAndColour name={name} colour={isCalendar ? colour : ''} />
+      {kinds.map((isAllDay) => (
+        <DefaultReminder key={isAllDay} calendar={collection} isAllDay={isAllDay} />
+      ))}
+    </>,
   );
 }
 
@@ -134,16 +172,17 @@ async function reportImport(report: Document): Promise<void> {
     Number(find(report, 'p:count')?.getAttribute(name)),
   );
   const summary = t('Added: {added}. Updated: {updated}. Already here: {kept}.', { added, updated, kept });
+  const named = findAll(report, 'p:left-out'); // also those that were imported with a doubt
 
-  if (!missing) return showToast(summary);
+  if (!missing && named.length === 0) return showToast(summary);
   await loadNodeTexts();
   showModal({
-    title: plural('{n} entry was not imported', '{n} entries were not imported', missing),
+    title: missing ? plural('{n} entry was not imported', '{n} entries were not imported', missing) : t('Check these entries'),
     render: (close) => (
       <>
         <p>{summary}</p>
         <ul>
-          {findAll(report, 'p:left-out').map((entry, i) => (
+          {named.map((entry, i) => (
             <li key={i}>
               <bdi>{textOf(entry, 'p:title')}</bdi> <small>{nodePhrase(textOf(entry, 'p:cause'))}</small>
             </li>
@@ -179,9 +218,9 @@ export async function chooseImport(collection: Collection): Promise<void> {
     <Field
       type="file"
       name="file"
-      label={isCalendar ? t('Calendar file (.ics)') : t('Contacts file (.vcf)')}
+      label={isCalendar ? t('Calendar file (.ics, or Google’s .zip)') : t('Contacts file (.vcf or .csv)')}
       hint={t('Importing a file again makes no duplicates.')}
-      accept={isCalendar ? '.ics,.ical,text/calendar' : '.vcf,.vcard,text/vcard'}
+      accept={isCalendar ? '.ics,.ical,.zip,text/calendar,application/zip' : '.vcf,.vcard,.csv,text/vcard,text/csv'}
       required
     />,
   );
@@ -212,14 +251,14 @@ async function askToDelete({ href, name, isCalendar, isSubscription }: Collectio
 }
 
 export function collectionMenu(collection: Collection): MenuItem[] {
-  const { isOwn, isDefault, isWritable, isSubscription, element } = collection;
+  const { isOwn, isDefault, isBirthdays, isWritable, isSubscription, element } = collection;
   const items: [isOffered: unknown, label: string, icon: string, run: (of: Collection) => unknown][] = [
     [true, t('Edit…'), Pencil, edit],
     [find(element, 'd:invite'), t('Share…'), Share2, shareCollection],
     [isWritable, t('Import…'), Upload, chooseImport],
     [true, t('Export'), Download, exportFile],
     [isOwn && isSubscription, t('Update now'), RefreshCw, refresh],
-    [isOwn && !isDefault, isSubscription ? t('Unsubscribe') : t('Delete'), Trash2, askToDelete],
+    [isOwn && !isDefault && !isBirthdays, isSubscription ? t('Unsubscribe') : t('Delete'), Trash2, askToDelete],
   ];
 
   return items.flatMap(([isOffered, label, icon, run]) => (isOffered ? [{ label, icon, run: () => run(collection) }] : []));

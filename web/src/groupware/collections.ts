@@ -7,6 +7,7 @@ import { ask, find, findAll, prop, textOf, xml } from './dav.ts';
 
 export interface Collection {
   href: string;
+  leaf: string; // its name in the owner's URLs, decoded
   name: string;
   colour: string;
   version: string; // changes with its contents
@@ -15,6 +16,7 @@ export interface Collection {
   isOwn: boolean;
   isDefault: boolean;
   isDirectory: boolean;
+  isBirthdays: boolean; // made by the node from the contacts
   isSubscription: boolean;
   isRestored: boolean; // its entries are copies from the past
   isWritable: boolean;
@@ -52,6 +54,7 @@ const PROPERTIES = prop(
     'i:calendar-color',
   ],
   ...['c:supported-calendar-component-set', 'c:schedule-calendar-transp'],
+  ...['c:default-alarm-vevent-datetime', 'c:default-alarm-vevent-date'],
   ...['p:source', 'p:fetched', 'p:fetch-error', 'p:published', 'p:published-busy'],
 );
 
@@ -100,10 +103,10 @@ onUserChange(() => {
 /* The lists. -------------------------------------------------------------------------------------------------------- */
 
 /* The node's names for the collections that everybody has are English. */
-function translate(name: string, isDefault: boolean): string {
-  const names: Record<string, string> = { Calendar: t('Calendar'), Contacts: t('Contacts') };
+function translate(name: string, isStandard: boolean): string {
+  const names: Record<string, string> = { Calendar: t('Calendar'), Contacts: t('Contacts'), Birthdays: t('Birthdays') };
 
-  return isDefault ? name.replace(/^\w+(?=$| \()/, (word) => (Object.hasOwn(names, word) && names[word]) || word) : name;
+  return isStandard ? name.replace(/^\w+(?=$| \()/, (word) => (Object.hasOwn(names, word) && names[word]) || word) : name;
 }
 
 function collectionOf(element: Element, index: number): Collection {
@@ -113,10 +116,13 @@ function collectionOf(element: Element, index: number): Collection {
   const key = keyOf(textOf(element, 'd:owner'));
   const isDefault = /(?:^|@[^,]*,)default$/.test(segment);
   const isDirectory = Boolean(find(element, 'a:directory'));
+  const isWritable = Boolean(find(element, 'd:write'));
+  const isBirthdays = segment === 'birthdays' && !isWritable;
 
   return {
     href,
-    name: isDirectory ? t('Colleagues') : translate(textOf(element, 'd:displayname'), isDefault),
+    leaf: decodeURIComponent(leaf),
+    name: isDirectory ? t('Colleagues') : translate(textOf(element, 'd:displayname'), isDefault || isBirthdays),
     colour: textOf(element, 'i:calendar-color').match(/^#[\da-f]{6}/i)?.[0] ?? COLOURS[index % COLOURS.length] ?? '',
     version: textOf(element, 's:getctag'),
     owner: textOf(element, 's:email-address') || key,
@@ -124,9 +130,10 @@ function collectionOf(element: Element, index: number): Collection {
     isOwn: key === principal().key && !isDirectory,
     isDefault,
     isDirectory,
+    isBirthdays,
     isSubscription: leaf.startsWith(SUBSCRIBED),
     isRestored: leaf.startsWith(RESTORED),
-    isWritable: Boolean(find(element, 'd:write')),
+    isWritable,
     countsAsBusy: !find(element, 'c:transparent'),
     element,
   };

@@ -1,16 +1,19 @@
-/* The dialog that shares a calendar or an address book with colleagues, and publishes a calendar's links. */
+/* The dialog that shares a calendar or an address book with colleagues and groups, and publishes a calendar's links. */
 import { X } from 'lucide-static';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useCallback, useState } from 'preact/hooks';
 
 import { showDialog, showModal } from '../dialog.tsx';
 import { failoverOrigin } from '../failover.ts';
 import { ActionButton, Copyable, useWork } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { Avatar, IconButton } from '../icon.tsx';
+import { distinct } from '../mail/compose/addresses.ts';
+import { loadColleagues, searchColleagues } from '../mail/contacts.ts';
+import { isSameAddress } from '../mail/identities.ts';
 import { ColleagueField } from '../mail/sharing/colleague_field.tsx';
-import { findColleague } from '../mail/sharing/principals.ts';
-import { me } from '../node.ts';
+import { findColleague, type Principal } from '../mail/sharing/principals.ts';
+import { me, useQuery } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import { addressBooks, type Collection, calendars, noteChange, withoutMailto } from './collections.ts';
 import { escapeXml, find, findAll, send, textOf, xml } from './dav.ts';
@@ -52,11 +55,24 @@ function AccessSelect({ access, label, mayBeNone, onChange }: AccessSelectProps)
   );
 }
 
+async function findGroups(typed: string): Promise<Principal[]> {
+  const text = typed.trim().toLowerCase();
+  const known = text ? [...(await loadColleagues()), ...(await searchColleagues(text))] : [];
+
+  return distinct(known.filter(({ isGroup, email }) => isGroup && email.includes(text))).map(({ email }) => ({
+    id: email,
+    email,
+  }));
+}
+
 function AddForm({ collection, except }: { collection: Collection; except: string[] }): JSX.Element {
   const [typed, setTyped] = useState('');
   const [access, choose] = useState<Access>('read');
+  const [groups = []] = useQuery(useCallback(() => findGroups(typed), [typed]));
   const [isBusy, error, start] = useWork(async () => {
-    await setAccess(collection, (await findColleague(typed)).email, access);
+    const group = (await findGroups(typed)).find(({ email }) => isSameAddress(email, typed.trim()));
+
+    await setAccess(collection, (group ?? (await findColleague(typed))).email, access);
     setTyped('');
   });
 
@@ -68,7 +84,7 @@ function AddForm({ collection, except }: { collection: Collection; except: strin
         start();
       }}
     >
-      <ColleagueField value={typed} onChange={setTyped} except={except} />
+      <ColleagueField value={typed} onChange={setTyped} except={except} groups={groups} />
       <AccessSelect access={access} label={t('Access')} onChange={choose} />
       <button type="submit" class="main" aria-disabled={isBusy}>
         {t('Share')}

@@ -11,25 +11,24 @@ import { useLoaded } from './viewers/use_loaded.ts';
 
 const loadCard = lazy(() => import('./invitation/card.tsx'), { prefetch: true });
 
-function Loader({ email, ...props }: { email: Email; file: MailFile }): JSX.Element | null {
-  const [file] = useState(props.file);
+function Loader({ email, ...props }: { email: Email; files: MailFile[] }): JSX.Element {
+  const [files] = useState(props.files);
   const [loaded, error] = useLoaded(
     useCallback(async () => {
-      const { Card, loadCalendar } = await loadCard();
+      const { Cards, loadContents } = await loadCard();
 
-      return { Card, calendar: await loadCalendar(file) };
-    }, [file]),
+      return { Cards, contents: await loadContents(files) };
+    }, [files]),
   );
 
   if (error) return <ErrorMessage>{error}</ErrorMessage>;
-  if (!loaded) return <div class="invitation" aria-busy="true" />;
-  return loaded.calendar ? <loaded.Card email={email} calendar={loaded.calendar} /> : null;
+  return loaded ? <loaded.Cards email={email} contents={loaded.contents} /> : <div class="invitation" aria-busy="true" />;
 }
 
-/* Renders nothing unless one of `files` is a calendar with an event.  A part with an iTIP method is preferred. */
+/* Shows the events in those of `files` that are calendars.  Parts with an iTIP method come first. */
 export function Invitation({ email, files }: { email: Email; files: MailFile[] }): JSX.Element | null {
-  const calendars = files.filter((file) => kindOf(file) === 'calendar');
-  const file = calendars.find(({ contentType }) => /;\s*method\s*=/i.test(contentType ?? '')) ?? calendars[0];
+  const hasMethod = ({ contentType }: MailFile): number => Number(/;\s*method\s*=/i.test(contentType ?? ''));
+  const calendars = files.filter((file) => kindOf(file) === 'calendar').sort((a, b) => hasMethod(b) - hasMethod(a));
 
-  return file ? <Loader key={file.blobId} email={email} file={file} /> : null;
+  return calendars[0] ? <Loader key={calendars[0].blobId} email={email} files={calendars} /> : null;
 }

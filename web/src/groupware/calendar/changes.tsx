@@ -1,17 +1,17 @@
 /* Creates, changes and deletes events on the node, and asks how much of a series is meant. */
 import { showDialog, showModal } from '../../dialog.tsx';
-import { t } from '../../i18n.ts';
+import { plural, t } from '../../i18n.ts';
 import { onUserChange, RequestError } from '../../node.ts';
 import { hideToast, showToast } from '../../notices.tsx';
 import type { Collection } from '../collections.ts';
 import { Component, parse } from '../content.ts';
 import { fetchResource, findResource, move, newResource, type Resource, remove, save } from '../resources.ts';
-import { type Draft, isSame, touch } from './draft.ts';
+import { formatDay } from './days.ts';
+import { type Draft, isSame, TEXTS, type TextName, touch } from './draft.ts';
 import { type Occurrence, titleOf } from './occurrences.ts';
-import { isInvitation, ownersOf, setAnswer } from './people.ts';
-import { withStart } from './rule.ts';
-import { canMoveSeries, changesRule, type Scope, Series } from './series.ts';
-import { type When, writeUtc, writeWhen } from './times.ts';
+import { askAnew, isInvitation, ownersOf, setAnswer } from './people.ts';
+import { type OwnTexts, type Scope, Series } from './series.ts';
+import { isSameWhen, readWall, type When, writeUtc, writeWhen } from './times.ts';
 
 /* An event as it was read, to be edited. */
 export interface OpenEvent {
@@ -20,6 +20,20 @@ export interface OpenEvent {
   uid: string; // for a new event, or the new part of a series: a second try must not create another
   series: () => Series; // a fresh copy
 }
+
+/* A change, as the user has confirmed it. */
+interface Edit {
+  was: Draft;
+  is: Draft;
+  to: Collection;
+  ownTexts: OwnTexts;
+}
+
+const LISTED_MAX = 5; // dates in a question
+const QUOTED_MAX = 80; // characters
+
+const dateOf = (event: Component): string =>
+  formatDay(readWall(event.text('DTSTART')), { dateStyle: 'medium', timeZone: 'UTC' });
 
 export async function openEvent({ calendar, href, event }: Occurrence): Promise<OpenEvent> {
   const resource = await fetchResource(href);
@@ -64,6 +78,51 @@ async function askScope(title: string, scopes: Scope[], note?: string): Promise<
   });
 }
 
+/* Asks whether the change is to replace the texts that single dates have of their own.  undefined: the user has cancelled. */
+async function askAboutOwnTexts(own: Map<Component, TextName[]>): Promise<OwnTexts | undefined> {
+  if (own.size === 0) return 'keep';
+  return showModal<OwnTexts>({
+    title: plural('{n} date has a text of its own', '{n} dates have texts of their own', own.size),
+    render: (close) => (
+      <>
+        <ul>
+          {[...own].slice(0, LISTED_MAX).map(([event, names], i) => (
+            <li key={i}>
+              <small>{dateOf(event)}</small>{' '}
+              <bdi>{names.map((name) => event.text(TEXTS[name]).slice(0, QUOTED_MAX) || '–').join(' · ')}</bdi>
+            </li>
+          ))}
+        </ul>
+        <div class="actions">
+          <button type="button" onClick={() => close()}>
+            {t('Cancel')}
+          </button>
+          <button type="button" onClick={() => close('replace')}>
+            {t('texts|Replace')}
+          </button>
+          <button type="button" class="main" autofocus onClick={() => close('keep')}>
+            {t('texts|Keep')}
+          </button>
+        </div>
+      </>
+    ),
+  });
+}
+
+/* Asks before a change of many dates destroys what single ones have of their own.  undefined: the user has cancelled. */
+async function askAboutChangedDates(trial: Series, was: Draft, is: Draft): Promise<OwnTexts | undefined> {
+  const [changed, own] = [trial.changedDates(), trial.ownTexts(was, is)];
+
+  trial.change(was, is, 'all');
+  const left = new Set(trial.events());
+  const lost = changed.filter((event) => !left.has(event));
+  const title = plural('Remove {n} changed date?', 'Remove {n} changed dates?', lost.length);
+  const text = t('The new repetition does not have: {dates}', { dates: lost.slice(0, LISTED_MAX).map(dateOf).join(' · ') });
+
+  if (lost.length > 0 && !(await showDialog({ title, text, yes: t('Remove') }))) return undefined;
+  return askAboutOwnTexts(new Map([...own].filter(([event]) => left.has(event))));
+}
+
 /* Only the organizer can split a meeting. */
 function scopesFor({ calendar, series }: OpenEvent): Scope[] {
   const mayEnd = !isInvitation(series().focused(), calendar);
@@ -95,16 +154,12 @@ function offerUndo(text: string, work: () => Promise<unknown>): void {
 
 /* Returns what undoes it.  The new part comes first, so that nothing is missing if a step fails.  Its guests come last: a room
  * would find itself booked by the old part. */
-async function split(
-  { resource, series, uid }: OpenEvent,
-  to: Collection,
-  was: Draft,
-  is: Draft,
-): Promise<() => Promise<void>> {
+async function split({ resource, series, uid }: OpenEvent, { was, is, to, ownTexts }: Edit): Promise<() => Promise<void>> {
   const first = series();
   const rest = first.following(uid);
 
-  rest.change(was, is, 'all');
+  if (!isSameWhen(was.when, is.when) || rest.changesRule(was, is)) rest.events().forEach(askAnew);
+  rest.change(was, is, 'all', ownTexts);
   first.deleteFollowing();
   const alone = rest.root.copy();
 
@@ -125,15 +180,12 @@ async function split(
 /* The same for any other change of a stored event. */
 async function update(
   { resource, series, calendar }: OpenEvent,
-  to: Collection,
-  was: Draft,
-  is: Draft,
+  { was, is, to, ownTexts }: Edit,
   scope: 'one' | 'all',
 ): Promise<() => Promise<void>> {
   const edited = series();
-  const hasMaster = edited.events().some((event) => !event.first('RECURRENCE-ID'));
 
-  edited.change(was, is, hasMaster ? scope : 'one');
+  edited.change(was, is, scope, ownTexts);
   const stored = isSame(was, is) ? undefined : await save(resource, edited.root);
   const moved = to.href === calendar.href ? undefined : await move(resource.href, to);
 
@@ -151,6 +203,15 @@ async function followSeries(open: OpenEvent): Promise<OpenEvent> {
   return id ? { ...open, resource, series: () => new Series(parse(resource.text), id) } : open;
 }
 
+/* Whenever a meeting is stored, the node asks a room that has declined again, and retries the guests that it could not reach. */
+async function sendAgain({ resource, series, calendar }: OpenEvent): Promise<void> {
+  const meeting = series();
+
+  if (isInvitation(meeting.focused(), calendar) || meeting.draft().guests.length === 0) return;
+  meeting.events().forEach(touch);
+  await save(resource, meeting.root);
+}
+
 /* Stores what differs from the event as it was opened, in the calendar `to`.  False: the user has cancelled. */
 export async function saveEvent(opened: OpenEvent, is: Draft, to: Collection): Promise<boolean> {
   const series = opened.series();
@@ -165,22 +226,28 @@ export async function saveEvent(opened: OpenEvent, is: Draft, to: Collection): P
     offerUndo(t('“{name}” was added.', { name }), () => remove(href));
     return true;
   }
-  if (isSame(was, is) && !isMoved) return true;
-  const isOffered = (scope: Scope): boolean => (scope === 'one' ? !isMoved && !changesRule(was, is) : canMoveSeries(was, is));
+  if (isSame(was, is) && !isMoved) return sendAgain(opened).then(() => true);
+  const isOffered = (scope: Scope): boolean =>
+    scope === 'one' ? !isMoved && !series.changesRule(was, is) : series.canFollow(was, is);
   const note =
     is.guests.length > 0 && !isInvitation(series.focused(), opened.calendar) ? t('Its guests get an update.') : undefined;
   const choices = scopesFor(opened).filter(isOffered);
 
   if (choices.length === 0 && series.scopes().length > 0)
-    throw new RequestError(t('Change the day and the calendar one after the other.'));
+    throw new RequestError(t('Only this date can move to another day. Save that first, and then your other changes.'));
   const scope = await askScope(t('Change a repeating event'), choices, note);
 
   if (!scope) return false;
   const open = await followSeries(opened);
+  const trial = scope === 'following' ? open.series().following(open.uid) : open.series();
+  const ownTexts = scope === 'one' ? 'keep' : await askAboutChangedDates(trial, was, is);
+
+  if (!ownTexts) return false;
+  const edit = { was, is, to, ownTexts };
 
   offerUndo(
     t('“{name}” was changed.', { name }),
-    await (scope === 'following' ? split(open, to, was, is) : update(open, to, was, is, scope)),
+    await (scope === 'following' ? split(open, edit) : update(open, edit, scope)),
   );
   return true;
 }
@@ -194,7 +261,7 @@ export async function retime(occurrence: Occurrence, convert: (when: When, root:
   const question = { title: t('Move the meeting?'), text: t('Its guests get an update.'), yes: t('Move'), isSafe: true };
 
   if (was.guests.length > 0 && series.scopes().length === 0 && !(await showDialog(question))) return false;
-  return saveEvent(open, { ...was, when, rule: withStart(was.rule, was.when.start, when.start) }, open.calendar);
+  return saveEvent(open, series.retimed(was, was, when), open.calendar);
 }
 
 export async function deleteEvent(occurrence: Occurrence): Promise<void> {

@@ -9,6 +9,7 @@ import { useWork } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import { readCalendar } from '../../mail/invitation/calendar.ts';
+import { Description } from '../../mail/invitation/description.tsx';
 import { AnswerButtons, AttendeeList, nameAndAddress, Row } from '../../mail/invitation/parts.tsx';
 import { describeRecurrence } from '../../mail/invitation/wording.ts';
 import { useCloseOnBack } from '../../mail/location.ts';
@@ -17,9 +18,9 @@ import { useQuery } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
 import { calendars } from '../collections.ts';
 import { fetchResource } from '../resources.ts';
+import { describeReminder, remindersOf } from './alarms.ts';
 import { answerEvent, deleteEvent } from './changes.tsx';
-import { minutesBefore } from './draft.ts';
-import { describeReminder, editEvent } from './editor.tsx';
+import { editEvent } from './editor.tsx';
 import { describeWhen, loadOccurrences, type Occurrence, titleOf } from './occurrences.ts';
 import { attendeeOf, lacksRoom, ownAnswer } from './people.ts';
 
@@ -27,7 +28,7 @@ import { attendeeOf, lacksRoom, ownAnswer } from './people.ts';
 async function describeRule({ href, event }: Occurrence): Promise<string> {
   if (!event.first('RECURRENCE-ID') && !event.first('RRULE')) return '';
   const { text } = await fetchResource(href);
-  const schedule = readCalendar(new TextEncoder().encode(text), 'utf-8', Date.now())?.schedule;
+  const schedule = readCalendar(text, Date.now())?.schedule;
 
   return schedule?.recurrence ? describeRecurrence(schedule) : '';
 }
@@ -49,9 +50,10 @@ function useCurrent(opened: Occurrence): Occurrence {
 function Facts({ occurrence }: { occurrence: Occurrence }): JSX.Element {
   const { event, calendar } = occurrence;
   const [rule] = useQuery(useCallback(() => describeRule(occurrence), [occurrence.href]));
-  const reminders = event.within('VALARM').map(minutesBefore).filter(Number.isFinite);
+  const reminders = remindersOf(event);
   const [organizer] = event.all('ORGANIZER').map(attendeeOf);
   const attendees = event.all('ATTENDEE').map(attendeeOf);
+  const notes = event.text('DESCRIPTION').trim() || event.text('X-ALT-DESC').trim();
   const textRow = (label: string, text: string): JSX.Element | '' =>
     text.trim() && (
       <Row label={label}>
@@ -72,7 +74,9 @@ function Facts({ occurrence }: { occurrence: Occurrence }): JSX.Element {
         <bdi>{calendar.name}</bdi>
         {!['', 'PUBLIC'].includes(event.word('CLASS')) && <span class="mark">{t('Private')}</span>}
       </Row>
-      {reminders.length > 0 && <Row label={t('Reminders')}>{join(reminders.map(describeReminder))}</Row>}
+      {reminders.length > 0 && (
+        <Row label={t('Reminders')}>{join(reminders.map((minutes) => describeReminder(minutes, occurrence.isAllDay)))}</Row>
+      )}
       {organizer && attendees.length > 0 && (
         <Row label={t('Organizer')}>
           <bdi>{nameAndAddress(organizer)}</bdi>
@@ -83,7 +87,11 @@ function Facts({ occurrence }: { occurrence: Occurrence }): JSX.Element {
           <AttendeeList of={attendees} />
         </Row>
       )}
-      {textRow(t('Notes'), event.text('DESCRIPTION'))}
+      {notes && (
+        <Row label={t('Notes')}>
+          <Description text={notes} />
+        </Row>
+      )}
     </dl>
   );
 }

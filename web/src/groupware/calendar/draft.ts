@@ -2,9 +2,10 @@
 import { isSameAddress } from '../../mail/identities.ts';
 import type { Address } from '../../mail/types.ts';
 import { principal } from '../collections.ts';
-import { Component, escapeText, paramOf, withParams } from '../content.ts';
+import { type Component, escapeText, withParams } from '../content.ts';
+import { minutesBefore, newAlarm, remindersOf } from './alarms.ts';
 import { attendeeOf, findLine } from './people.ts';
-import { durationOf, MINUTE_MS, readWhen, type When, writeUtc } from './times.ts';
+import { readWhen, type When, writeUtc } from './times.ts';
 
 export interface Guest extends Address {
   isRoom?: boolean;
@@ -17,20 +18,16 @@ export interface Draft {
   when: When;
   rule: string; // the value of RRULE
   reminders: number[]; // minutes before the start
-  guests: Guest[]; // without the organizer
+  guests: Guest[]; // without the organizer, and without the members that the node lists for a group
   isFree: boolean;
   isPrivate: boolean;
 }
 
+/* The texts that a single date of a series may have of its own. */
+export const TEXTS = { title: 'SUMMARY', location: 'LOCATION', notes: 'DESCRIPTION' } as const;
+export type TextName = keyof typeof TEXTS;
+
 export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
-
-/* NaN: the alarm is of a kind that the editor leaves alone, such as one at a fixed time. */
-export function minutesBefore(alarm: Component): number {
-  const trigger = alarm.first('TRIGGER');
-  const isPlain = paramOf(trigger, 'RELATED').toUpperCase() !== 'END' && ['DISPLAY', 'AUDIO'].includes(alarm.word('ACTION'));
-
-  return isPlain ? 0 - durationOf(trigger?.value ?? '') / MINUTE_MS : Number.NaN;
-}
 
 export function readDraft(event: Component, root: Component, rule: string): Draft {
   const organizers = event.all('ORGANIZER').map((line) => attendeeOf(line).email);
@@ -41,11 +38,12 @@ export function readDraft(event: Component, root: Component, rule: string): Draf
     notes: event.text('DESCRIPTION'),
     when: readWhen(event, root),
     rule,
-    reminders: [...new Set(event.within('VALARM').map(minutesBefore).filter(Number.isFinite))],
+    reminders: remindersOf(event),
     guests: event
       .all('ATTENDEE')
       .map(attendeeOf)
-      .filter(({ email }) => !organizers.some((organizer) => isSameAddress(organizer, email))),
+      .filter(({ email, group }) => !group && !organizers.some((organizer) => isSameAddress(organizer, email)))
+      .map(({ name, email, uri, isRoom }) => ({ name, email: email || uri, isRoom })),
     isFree: event.word('TRANSP') === 'TRANSPARENT',
     isPrivate: !['', 'PUBLIC'].includes(event.word('CLASS')),
   };
@@ -56,13 +54,8 @@ function writeReminders(event: Component, was: number[], is: number[]): void {
 
   event.children = event.children.filter((child) => child.name !== 'VALARM' || !removed.includes(minutesBefore(child)));
   for (const minutes of new Set(is))
-    if (!was.includes(minutes) && !event.within('VALARM').map(minutesBefore).includes(minutes))
-      event.children.push(
-        new Component('VALARM')
-          .add('ACTION', 'DISPLAY')
-          .add('DESCRIPTION', event.first('SUMMARY')?.value || 'Reminder')
-          .add('TRIGGER', `${minutes > 0 ? '-' : ''}PT${Math.abs(minutes)}M`),
-      );
+    if (!was.includes(minutes) && !remindersOf(event).includes(minutes))
+      event.children.push(newAlarm(minutes, event.first('SUMMARY')?.value));
 }
 
 function addOrganizer(event: Component): void {
@@ -85,7 +78,11 @@ function writeGuests(event: Component, was: Guest[], is: Guest[]): void {
     const params = { CN: name ?? '', CUTYPE: isRoom ? 'ROOM' : '', PARTSTAT: 'NEEDS-ACTION', RSVP: 'TRUE' };
 
     if (!event.first('ORGANIZER')) addOrganizer(event);
-    if (!findLine(event, 'ATTENDEE', [email])) event.add('ATTENDEE', `mailto:${email}`, withParams('', params));
+    const line = findLine(event, 'ATTENDEE', [email]);
+
+    if (line)
+      event.change(line, { params: withParams(line.params, { MEMBER: '' }) }); // no longer only through a group
+    else event.add('ATTENDEE', `mailto:${email}`, withParams('', params));
   }
 }
 

@@ -5,36 +5,39 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 
 import { showModal } from '../../dialog.tsx';
 import { Checkbox, Field, Form } from '../../forms.tsx';
-import { plural, t } from '../../i18n.ts';
+import { t } from '../../i18n.ts';
 import { IconButton } from '../../icon.tsx';
 import { isAddress } from '../../mail/compose/addresses.ts';
+import { readCalendar } from '../../mail/invitation/calendar.ts';
+import { readableText } from '../../mail/invitation/description.tsx';
 import { RequestError } from '../../node.ts';
 import { DAY_MS } from '../../time.ts';
 import { type Collection, calendars } from '../collections.ts';
 import type { Component } from '../content.ts';
 import { useDiscard } from '../parts.tsx';
+import { defaultReminders, describeReminder, offeredReminders } from './alarms.ts';
+import { upcomingSpans } from './availability.ts';
 import { newEvent, type OpenEvent, openEvent, saveEvent } from './changes.tsx';
 import { type Draft, type Guest, isSame } from './draft.ts';
 import { Guests } from './guests.tsx';
-import type { Occurrence } from './occurrences.ts';
+import type { Occurrence, Span } from './occurrences.ts';
 import { isInvitation, ownersOf } from './people.ts';
 import { visibleCalendars } from './place.ts';
-import { readUntil, withParts, withStart, writeUntil } from './rule.ts';
+import { readUntil, ruleParts } from './rule.ts';
+import type { Series } from './series.ts';
 import { instantsOf, type When, wallIn, zoneOf } from './times.ts';
 import { RepeatFields, WhenFields } from './when_fields.tsx';
 
-const REMINDERS = [0, 5, 10, 15, 30, 60, 120, 1440, 2880, 10080]; // minutes
+const DISTANCE_MAX_MS = 3000 * DAY_MS; // between dates that are checked together: less than FREE_BUSY_DAYS_MAX
 
-export function describeReminder(minutes: number): string {
-  if (minutes < 0) return plural('{n} minute after the start', '{n} minutes after the start', -minutes);
-  if (minutes === 0) return t('At the start');
-  if (minutes % 1440 === 0) return plural('{n} day before', '{n} days before', minutes / 1440);
-  if (minutes % 60 === 0) return plural('{n} hour before', '{n} hours before', minutes / 60);
-  return plural('{n} minute before', '{n} minutes before', minutes);
+interface RemindersProps {
+  chosen: number[];
+  isAllDay: boolean;
+  onChange: (chosen: number[]) => void;
 }
 
-function Reminders({ chosen, onChange }: { chosen: number[]; onChange: (chosen: number[]) => void }): JSX.Element {
-  const offered = REMINDERS.filter((minutes) => !chosen.includes(minutes));
+function Reminders({ chosen, isAllDay, onChange }: RemindersProps): JSX.Element {
+  const describe = (minutes: number): string => describeReminder(minutes, isAllDay);
 
   return (
     <div class="reminders">
@@ -43,16 +46,16 @@ function Reminders({ chosen, onChange }: { chosen: number[]; onChange: (chosen: 
         value=""
         choices={[
           ['', t('Add a reminder…')],
-          ...offered.map((minutes) => [String(minutes), describeReminder(minutes)] as const),
+          ...offeredReminders(isAllDay).map((minutes) => [String(minutes), describe(minutes)] as const),
         ]}
-        onInput={({ currentTarget: { value } }) => value && onChange([...chosen, Number(value)])}
+        onInput={({ currentTarget: { value } }) => value && onChange([...new Set([...chosen, Number(value)])])}
       />
       {chosen.map((minutes) => (
         <span key={minutes} class="recipient">
-          {describeReminder(minutes)}
+          {describe(minutes)}
           <IconButton
             icon={X}
-            label={t('Remove {name}', { name: describeReminder(minutes) })}
+            label={t('Remove {name}', { name: describe(minutes) })}
             onClick={() => onChange(chosen.filter((other) => other !== minutes))}
           />
         </span>
@@ -63,10 +66,11 @@ function Reminders({ chosen, onChange }: { chosen: number[]; onChange: (chosen: 
 
 /* Throws what is wrong. */
 function check({ when, rule, guests }: Draft, stored: Draft, root: Component): void {
-  const invalid = guests.find((guest) => !isAddress(guest.email) && !stored.guests.includes(guest));
+  const invalid = guests.find((guest) => !isAddress(guest.email) && !stored.guests.some(({ email }) => email === guest.email));
+  const hasNewEnd = ruleParts(rule).UNTIL !== ruleParts(stored.rule).UNTIL;
 
   if (when.end < when.start + (when.isAllDay ? DAY_MS : 0)) throw new RequestError(t('The event ends before it begins.'));
-  if (rule !== stored.rule && (readUntil(rule, when, root) ?? Infinity) < when.start)
+  if (hasNewEnd && (readUntil(rule, when, root) ?? Infinity) < when.start)
     throw new RequestError(t('The repetition ends before the event begins.'));
   if (invalid) throw new RequestError(t('“{address}” is not an email address.', { address: invalid.email }));
 }
@@ -78,10 +82,41 @@ function calendarsFor({ calendar, resource }: OpenEvent): Collection[] {
   return all.filter(({ isWritable, owner }) => isWritable && (!resource.etag || owner === calendar.owner));
 }
 
-function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; close: () => void }): JSX.Element {
+/* Returns the coming dates of the series, if the change were made for all; none if they cannot be computed. */
+function comingDates(series: Series, was: Draft, is: Draft): Span[] {
+  try {
+    series.change(was, is, 'all');
+    const event = readCalendar(String(series.root), Date.now());
+
+    return event?.schedule?.recurrence?.upcoming.length ? upcomingSpans(event) : [];
+  } catch {
+    return []; // the editor says how many dates it has checked
+  }
+}
+
+/* Returns the dates whose availability matters: the user has yet to choose which of them the change is for. */
+function datesOf(open: OpenEvent, was: Draft, is: Draft): Span[] {
+  const series = open.series();
+  const span = instantsOf(is.when, series.root);
+
+  if (!is.rule || is.when.end < is.when.start || !series.canFollow(was, is)) return [span];
+  const isRuleNew = series.changesRule(was, is); // then the rule decides whether this date is one
+  const coming = comingDates(series, was, is).filter(([start]) => Math.abs(start - span[0]) < DISTANCE_MAX_MS);
+  const isComplete = isRuleNew ? coming.length > 0 : coming.some(([start]) => start === span[0]);
+
+  return isComplete ? coming : [span, ...coming].sort(([a], [b]) => a - b);
+}
+
+interface EditorProps {
+  open: OpenEvent;
+  shown: Partial<Draft>; // what the form begins with, where that is not what is stored
+  close: () => void;
+}
+
+function Editor({ open, shown, close }: EditorProps): JSX.Element {
   const series = useMemo(open.series, [open]);
   const stored = useMemo(() => series.draft(), [series]);
-  const [initial] = useState({ ...stored, guests: [...stored.guests, ...guests] });
+  const [initial] = useState({ ...stored, ...shown });
   const [draft, setDraft] = useState(initial);
   const [calendar, setCalendar] = useState(open.calendar);
   const latest = useRef(draft); // a guest who is still being typed is added as the form is submitted
@@ -89,18 +124,29 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
   const cancel = useDiscard(fields, () => !isSame(initial, latest.current), close);
   const isInvited = isInvitation(series.focused(), open.calendar);
   const { when, rule } = draft;
+  const dates = useMemo(() => (isInvited ? [] : datesOf(open, stored, draft)), [when, rule]);
 
   function change(changes: Partial<Draft>): void {
     latest.current = { ...latest.current, ...changes };
     setDraft(latest.current);
   }
 
-  function changeWhen(next: When): void {
-    const until = next.isAllDay === when.isAllDay ? undefined : readUntil(rule, when, series.root);
-    const moved = withStart(rule, when.start, next.start);
-    const lastDay = until && writeUntil(until - (until % DAY_MS) + DAY_MS - 1000, next, series.root);
+  /* A new event has the default reminders of its calendar, until the user chooses others. */
+  function remindersFor(next: Collection, isAllDay: boolean): number[] {
+    const isDefault = !open.resource.etag && isSame(draft.reminders, defaultReminders(calendar, when.isAllDay));
 
-    change({ when: next, rule: lastDay ? withParts(moved, { UNTIL: lastDay }) : moved });
+    return isDefault ? defaultReminders(next, isAllDay) : draft.reminders;
+  }
+
+  function changeWhen(next: When): void {
+    change({ ...series.retimed(stored, latest.current, next), reminders: remindersFor(calendar, next.isAllDay) });
+  }
+
+  function changeCalendar(href: string): void {
+    const next = calendarsFor(open).find((one) => one.href === href) ?? calendar;
+
+    change({ reminders: remindersFor(next, when.isAllDay) });
+    setCalendar(next);
   }
 
   function moveTo(instant: number): void {
@@ -110,8 +156,11 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
   }
 
   async function submit(): Promise<void> {
+    const { notes } = latest.current;
+
     check(latest.current, stored, series.root);
-    if (await saveEvent(open, latest.current, calendar)) close();
+    // Notes in HTML are shown as text, and stay as they are unless that text is changed.
+    if (await saveEvent(open, { ...latest.current, notes: notes === initial.notes ? stored.notes : notes }, calendar)) close();
   }
 
   const text = (name: 'title' | 'location' | 'notes'): object => ({
@@ -130,7 +179,12 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
           <div>
             <Field label={t('Title')} autofocus {...text('title')} />
             <WhenFields when={when} onChange={changeWhen} />
-            <RepeatFields rule={rule} when={when} root={series.root} onChange={(next) => change({ rule: next })} />
+            <RepeatFields
+              rule={rule}
+              when={series.regularAfter(stored.when, when)}
+              root={series.root}
+              onChange={(next) => change({ rule: next })}
+            />
             <Field label={t('Location')} {...text('location')} />
             <Field label={t('Notes')} lines={3} {...text('notes')} />
           </div>
@@ -141,7 +195,8 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
               draft={draft}
               span={instantsOf(when, series.root)}
               organizer={ownersOf(calendar)[0] ?? ''}
-              booked={open.resource.etag ? { span: instantsOf(stored.when, series.root), guests: stored.guests } : undefined}
+              dates={dates}
+              uid={series.focused().text('UID').trim()}
               change={change}
               moveTo={moveTo}
             />
@@ -150,11 +205,9 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
             label={t('Calendar')}
             value={calendar.href}
             choices={calendarsFor(open).map(({ href, name }) => [href, name])}
-            onInput={(event) =>
-              setCalendar(calendarsFor(open).find(({ href }) => href === event.currentTarget.value) ?? calendar)
-            }
+            onInput={(event) => changeCalendar(event.currentTarget.value)}
           />
-          <Reminders chosen={draft.reminders} onChange={(reminders) => change({ reminders })} />
+          <Reminders chosen={draft.reminders} isAllDay={when.isAllDay} onChange={(reminders) => change({ reminders })} />
           <Checkbox
             label={t('Show me as free')}
             checked={draft.isFree}
@@ -176,22 +229,28 @@ function Editor({ open, guests, close }: { open: OpenEvent; guests: Guest[]; clo
   );
 }
 
-async function showEditor(title: string, open: OpenEvent, guests: Guest[] = []): Promise<void> {
+async function showEditor(title: string, open: OpenEvent, shown: Partial<Draft>): Promise<void> {
   await showModal({
     title,
     kind: 'editor-dialog',
-    render: (close) => <Editor open={open} guests={guests} close={() => close()} />,
+    render: (close) => <Editor open={open} shown={shown} close={() => close()} />,
   });
 }
 
 export async function editEvent(occurrence: Occurrence): Promise<void> {
-  await showEditor(t('Edit event'), await openEvent(occurrence));
+  const open = await openEvent(occurrence);
+
+  await showEditor(t('Edit event'), open, { notes: await readableText(open.series().draft().notes) });
 }
 
 /* It goes into the first calendar that the user sees and may change. */
-export async function createEvent(when: When, guests?: Guest[]): Promise<void> {
+export async function createEvent(when: When, guests: Guest[] = []): Promise<void> {
   const all = await calendars.load();
   const calendar = [...visibleCalendars(all), ...all].find(({ isWritable }) => isWritable);
 
-  if (calendar) await showEditor(t('New event'), newEvent(calendar, when), guests);
+  if (calendar)
+    await showEditor(t('New event'), newEvent(calendar, when), {
+      guests,
+      reminders: defaultReminders(calendar, when.isAllDay),
+    });
 }

@@ -1,16 +1,16 @@
 /* The part of the editor for guests and a room, with their availability. */
 import type { JSX } from 'preact';
-import { useCallback, useState } from 'preact/hooks';
+import { useCallback, useMemo, useState } from 'preact/hooks';
 
 import { Field } from '../../forms.tsx';
-import { locale, t } from '../../i18n.ts';
-import { isAddress } from '../../mail/compose/addresses.ts';
+import { locale, plural, t } from '../../i18n.ts';
+import { distinct, isAddress } from '../../mail/compose/addresses.ts';
 import { Recipients } from '../../mail/compose/recipients.tsx';
 import { isSameAddress } from '../../mail/identities.ts';
 import { useQuery } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
-import { type BusyTimes, loadBusyTimes, loadRooms } from './availability.ts';
-import { addDays, dayOf } from './days.ts';
+import { type BusyTimes, loadBusyTimes, loadRooms, rangeOf, takenOf } from './availability.ts';
+import { addDays, dayOf, formatDay } from './days.ts';
 import type { Draft, Guest } from './draft.ts';
 import { overlaps, type Span } from './occurrences.ts';
 import { HOUR_MS } from './times.ts';
@@ -19,7 +19,8 @@ interface GuestsProps {
   draft: Draft;
   span: Span;
   organizer: string;
-  booked?: { span: Span; guests: Guest[] }; // as the event is stored: that time is not in its own way
+  dates: Span[]; // those to be checked, in order
+  uid: string;
   change: (changes: Partial<Draft>) => void;
   moveTo: (start: number) => void;
 }
@@ -27,15 +28,7 @@ interface GuestsProps {
 const SEARCHED_DAYS = 21;
 const STEP_MS = HOUR_MS / 2;
 const [WORK_FROM, WORK_TO] = [8, 18]; // hours
-
-function without(busy: Span[], [from, to]: Span): Span[] {
-  return busy
-    .flatMap(([start, end]): Span[] => [
-      [start, Math.min(end, from)],
-      [Math.max(start, to), end],
-    ])
-    .filter(([start, end]) => start < end);
-}
+const NAMED_MAX = 5; // dates
 
 /* Returns the next start within working hours at which nobody is busy. */
 function findFreeTime(busy: Span[], [start, end]: Span, limit: number): number | undefined {
@@ -48,20 +41,32 @@ function findFreeTime(busy: Span[], [start, end]: Span, limit: number): number |
   return undefined;
 }
 
-function stateOf(busy: Span[] | undefined, span: Span): [kind: string, text: string] {
-  if (!busy) return ['', t('unknown')];
-  return busy.some((other) => overlaps(other, span)) ? ['bad', t('busy')] : ['good', t('free')];
+/* Somebody's busy times, and the dates of the meeting that they take.  Neither is there if the availability is unknown. */
+interface Availability {
+  busy?: Span[];
+  taken?: Span[];
 }
 
-function Timeline({
-  people,
-  span,
-  busyOf,
-}: {
+function stateOf({ taken }: Availability, dates: Span[]): [kind: string, text: string] {
+  if (!taken) return ['', t('unknown')];
+  if (taken.length === 0) return ['good', t('free')];
+  return ['bad', taken.length < dates.length ? plural('busy on {n} date', 'busy on {n} dates', taken.length) : t('busy')];
+}
+
+function describeDates(dates: Span[]): string {
+  const named = dates.slice(0, NAMED_MAX).map(([start]) => formatDay(start, { dateStyle: 'medium' }));
+
+  return [...named, ...(dates.length > NAMED_MAX ? ['…'] : [])].join(' · ');
+}
+
+interface TimelineProps {
   people: Guest[];
   span: Span;
-  busyOf: (email: string) => Span[] | undefined;
-}): JSX.Element {
+  dates: Span[];
+  availabilityOf: (email: string) => Availability;
+}
+
+function Timeline({ people, span, dates, availabilityOf }: TimelineProps): JSX.Element {
   const from = new Date(span[0]).setHours(Math.min(WORK_FROM - 1, new Date(span[0]).getHours()), 0, 0, 0);
   const to = Math.min(Math.max(new Date(from).setHours(WORK_TO + 1), span[1]), addDays(dayOf(from), 1).getTime());
   const percent = (time: number): number => Math.min(100, Math.max(0, (100 * (time - from)) / (to - from)));
@@ -84,20 +89,22 @@ function Timeline({
         </span>
       </li>
       {people.map(({ name, email }) => {
-        const [kind, text] = stateOf(busyOf(email), span);
+        const { busy = [], taken = [] } = availabilityOf(email);
+        const [kind, text] = stateOf(availabilityOf(email), dates);
 
         return (
           <li key={email}>
             <bdi>{name || email}</bdi>
             <span class={kind ? 'day' : 'day unknown'}>
-              {busyOf(email)
-                ?.filter((busy) => overlaps(busy, [from, to]))
-                .map((busy) => (
-                  <i key={busy.join()} style={place(busy)} />
+              {busy
+                .filter((other) => overlaps(other, [from, to]))
+                .map((other) => (
+                  <i key={other.join()} style={place(other)} />
                 ))}
               <b style={place(span)} />
             </span>
             <span class={`mark ${kind}`}>{text}</span>
+            {dates.length > 1 && taken.length > 0 && <span class="taken-dates">{describeDates(taken)}</span>}
           </li>
         );
       })}
@@ -105,24 +112,31 @@ function Timeline({
   );
 }
 
-export function Guests({ draft, span, organizer, booked, change, moveTo }: GuestsProps): JSX.Element {
+export function Guests({ draft, span, dates, uid, organizer, change, moveTo }: GuestsProps): JSX.Element {
   const [known = [], roomsError] = useQuery(loadRooms);
   const [isFull, setFull] = useState(false);
-  const room = draft.guests.find(({ email }) => known.some((other) => isSameAddress(other.email, email)));
-  const people = [{ name: null, email: organizer }, ...draft.guests];
+  const isRoom = ({ email }: Guest): boolean => known.some((other) => isSameAddress(other.email, email));
+  const room = draft.guests.find(isRoom);
+  const people = [...distinct([{ name: null, email: organizer }], draft.guests), ...draft.guests];
   const asked = [...new Set([...people, ...known].map(({ email }) => email).filter(isAddress))].join(' ');
   const day = dayOf(span[0]);
   const limit = addDays(day, SEARCHED_DAYS).getTime();
   const isNeeded = draft.guests.length + known.length > 0;
+  const [first, last] = rangeOf([[day.getTime(), limit], ...dates]);
+  const range: Span = [dayOf(first).getTime(), addDays(dayOf(last), 1).getTime()];
   const [busyTimes, error] = useQuery<BusyTimes>(
-    useCallback(() => loadBusyTimes(isNeeded ? asked.split(' ') : [], [day.getTime(), limit]), [asked, limit, isNeeded]),
+    useCallback(() => loadBusyTimes(isNeeded ? asked.split(' ') : [], range, uid), [asked, ...range, isNeeded]),
   );
+  const availabilities = useMemo(
+    () => new Map([...(busyTimes ?? [])].map(([email, busy]) => [email, { busy, taken: takenOf(dates, busy) }])),
+    [busyTimes, dates],
+  );
+  const availabilityOf = (email: string): Availability => availabilities.get(email.toLowerCase()) ?? {};
 
-  function busyOf(email: string): Span[] | undefined {
-    const busy = busyTimes?.get(email.toLowerCase());
-    const isBooked = email === organizer || booked?.guests.some((guest) => isSameAddress(guest.email, email));
+  function setGuests(guests: Guest[]): void {
+    const marked = guests.map((guest) => (isRoom(guest) ? { ...guest, isRoom: true } : guest));
 
-    return busy && booked && isBooked ? without(busy, booked.span) : busy;
+    change({ guests: room ? [...marked, room] : marked });
   }
 
   function chooseRoom(address: string): void {
@@ -136,7 +150,7 @@ export function Guests({ draft, span, organizer, booked, change, moveTo }: Guest
   }
 
   function moveToFreeTime(): void {
-    const busy = people.flatMap(({ email }) => busyOf(email) ?? []);
+    const busy = people.flatMap(({ email }) => availabilityOf(email).busy ?? []);
     const start = findFreeTime(busy, span, limit);
 
     setFull(start === undefined);
@@ -145,11 +159,7 @@ export function Guests({ draft, span, organizer, booked, change, moveTo }: Guest
 
   return (
     <div class="guests">
-      <Recipients
-        label={t('Guests')}
-        addresses={draft.guests.filter((guest) => guest !== room)}
-        onChange={(guests) => change({ guests: room ? [...guests, room] : guests })}
-      />
+      <Recipients label={t('Guests')} addresses={draft.guests.filter((guest) => guest !== room)} onChange={setGuests} />
       {known.length > 0 && (
         <Field
           label={t('Room')}
@@ -157,14 +167,22 @@ export function Guests({ draft, span, organizer, booked, change, moveTo }: Guest
           choices={[
             ['', t('No room')],
             ...known.map(
-              ({ name, email }) => [email, busyTimes ? `${name} (${stateOf(busyOf(email), span)[1]})` : `${name}`] as const,
+              ({ name, email }) =>
+                [email, busyTimes ? `${name} (${stateOf(availabilityOf(email), dates)[1]})` : `${name}`] as const,
             ),
           ]}
           onInput={(event) => chooseRoom(event.currentTarget.value)}
         />
       )}
       {(error ?? roomsError) && <ErrorMessage>{error ?? roomsError}</ErrorMessage>}
-      {draft.guests.length > 0 && <Timeline people={people} span={span} busyOf={busyOf} />}
+      {draft.guests.length > 0 && <Timeline people={people} span={span} dates={dates} availabilityOf={availabilityOf} />}
+      {draft.guests.length > 0 && draft.rule && (
+        <p class="quiet">
+          {plural('{n} date is checked: {date}.', '{n} dates are checked, up to {date}.', dates.length, {
+            date: describeDates(dates.slice(-1)),
+          })}
+        </p>
+      )}
       {draft.guests.length > 0 && !draft.when.isAllDay && (
         <div class="actions">
           <button type="button" disabled={!busyTimes} onClick={moveToFreeTime}>

@@ -4,6 +4,7 @@ import { useCallback } from 'preact/hooks';
 
 import { ActionButton } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
+import { isOwnAddress } from '../../mail/identities.ts';
 import type { Calendar } from '../../mail/invitation/calendar.ts';
 import { Row } from '../../mail/invitation/parts.tsx';
 import { appUrl } from '../../mail/location.ts';
@@ -12,50 +13,89 @@ import { useQuery } from '../../node.ts';
 import { calendars } from '../collections.ts';
 import { useLast } from '../use_last.ts';
 import { isoDay } from './days.ts';
-import { applyMessage, loadStanding, type Standing } from './invitation.ts';
+import { applyMessage, CONFLICTS_MAX, importAll, loadConflicts, loadStanding, type Standing } from './invitation.ts';
 import { describeWhen, titleOf } from './occurrences.ts';
 import { zoneOf } from './times.ts';
 
-const CONFLICTS_MAX = 5;
-
-/* Follows the calendar.  undefined: it is being read, or cannot be; the invitation can be answered even so. */
-export function useStanding(accountId: Id, message: Calendar): Standing | undefined {
+/* Runs a query again whenever a calendar changes, and keeps its last result meanwhile. */
+function useCalendarQuery<T>(load: () => Promise<T>, message: Calendar): [result?: T, error?: string] {
   const versions = calendars.listing.use().all?.map(({ version }) => version);
-  const [standing] = useQuery(useCallback(() => loadStanding(accountId, message), [accountId, message, versions?.join()]));
+  const [result, error] = useQuery(useCallback(load, [message, versions?.join()]));
+  const last = useLast(result);
 
-  return useLast(standing);
+  return error ? [undefined, error] : [last];
 }
 
-function describe({ state, calendar }: Standing, { method }: Calendar): string {
-  const isReply = method === 'REPLY';
+/* If the calendar cannot be read, the invitation can be answered even so. */
+export function useStanding(accountId: Id, message: Calendar): [standing?: Standing, error?: string] {
+  return useCalendarQuery(() => loadStanding(accountId, message), message);
+}
+
+/* True for an event that asks for no answer, such as a ticket. */
+export function isPlainEvent({ method, organizer, isCancelled }: Calendar): boolean {
+  return !isCancelled && (['', 'PUBLISH'].includes(method) || (method === 'REQUEST' && !organizer));
+}
+
+/* The user's own invitation or reply is not meant for their calendar. */
+function describeRefusal({ cause, copy }: Standing, { method, organizer }: Calendar, accountId: Id): string {
+  const isOrganizer = isOwnAddress(organizer?.email ?? '', accountId);
+
+  if (isOrganizer !== (method === 'REPLY')) return '';
+  if (method === 'REPLY') return t('Your calendar does not record this answer: {cause}', { cause });
+  if (copy && (method === 'REQUEST' || method === 'CANCEL'))
+    return t('This message does not fit the event in your calendar, and may be forged: {cause}', { cause });
+  return t('This message cannot change your calendar: {cause}', { cause });
+}
+
+function describe(standing: Standing, message: Calendar, accountId: Id): string {
+  const name = standing.copy?.calendar.name;
+  const isReply = message.method === 'REPLY';
 
   return {
-    absent: '',
-    current: isReply ? t('Your calendar has this answer.') : t('The event is in “{name}”.', { name: calendar?.name ?? '' }),
-    news: t('Your calendar does not have this change yet.'),
-    unlisted: t('Your calendar does not record this answer, because it does not list this person as a guest.'),
-    outdated: t('This message is out of date: your calendar has a newer version.'),
-    cancelled: t('Your calendar has the event as cancelled.'),
-    foreign: t('Your calendar has this event from another organizer, so the message may be forged.'),
-  }[state];
+    new: '',
+    added: isReply ? t('Your calendar has this answer.') : name ? t('The event is in “{name}”.', { name }) : '',
+    waiting: t('Your calendar does not have this change yet.'),
+    outdated: isReply
+      ? t('Your calendar does not record this answer. It is out of date, or not from a guest.')
+      : t('This message is out of date: a newer one has arrived.'),
+    cancelled: name
+      ? t('Your calendar has the event as cancelled.')
+      : message.isCancelled
+        ? ''
+        : t('This event has been cancelled.'),
+    refused: describeRefusal(standing, message, accountId),
+  }[standing.state];
 }
 
-export function CalendarRows({
-  accountId,
-  message,
-  standing,
-}: {
+/* Stands in for CalendarRows.  An import also takes files that are not valid, such as a ticket without a UID. */
+export function ErrorRow({ accountId, message, error }: { accountId: Id; message: Calendar; error: string }): JSX.Element {
+  return (
+    <Row label={t('Calendar')}>
+      {error}
+      {isPlainEvent(message) && (
+        <div class="actions">
+          <ActionButton work={() => importAll(accountId, [message])}>{t('Add to my calendar')}</ActionButton>
+        </div>
+      )}
+    </Row>
+  );
+}
+
+interface RowsProps {
   accountId: Id;
   message: Calendar;
   standing: Standing;
-}): JSX.Element {
-  const { state, conflicts } = standing;
-  const { schedule, method, organizer, isCancelled } = message;
+}
+
+export function CalendarRows({ accountId, message, standing }: RowsProps): JSX.Element {
+  const { state } = standing;
+  const { schedule, method, isCancelled } = message;
+  const isOffer = method !== 'REPLY' && !isCancelled;
+  const [found] = useCalendarQuery(async () => (isOffer ? loadConflicts(accountId, message) : []), message);
+  const conflicts = (state !== 'cancelled' && state !== 'outdated' && found) || [];
   const start = schedule && (schedule.recurrence?.upcoming[0] ?? schedule.start);
-  const isPlainFile = !isCancelled && (['', 'PUBLISH'].includes(method) || (method === 'REQUEST' && !organizer));
-  const canApply = state === 'news' && ['REQUEST', 'CANCEL', 'REPLY'].includes(method);
-  const text =
-    isPlainFile && state === 'foreign' ? describe({ ...standing, state: 'current' }, message) : describe(standing, message);
+  const canApply = state === 'waiting';
+  const text = describe(standing, message, accountId);
 
   return (
     <>
@@ -70,15 +110,15 @@ export function CalendarRows({
           </ul>
         </Row>
       )}
-      {(text || (!isCancelled && method !== 'REPLY')) && (
+      {(text || isOffer) && (
         <Row label={t('Calendar')}>
-          {text || (conflicts.length === 0 && t('You are free at this time.'))}{' '}
+          {text || (found?.length === 0 && t('You are free at this time.'))}{' '}
           {start !== undefined && (
             <a href={appUrl('calendar', `day.${isoDay(new Date(schedule?.isAllDay ? zoneOf('')(start) : start))}`)}>
               {t('Show the day')}
             </a>
           )}
-          {(canApply || (isPlainFile && state === 'absent')) && (
+          {(canApply || (isPlainEvent(message) && state === 'new')) && (
             <div class="actions">
               <ActionButton work={() => applyMessage(accountId, message)}>
                 {canApply ? t('Update my calendar') : t('Add to my calendar')}

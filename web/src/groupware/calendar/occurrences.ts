@@ -1,5 +1,6 @@
 /* The events of calendars in a range of time.  The node expands the series. */
 import { t } from '../../i18n.ts';
+import type { Span } from '../../mail/invitation/calendar.ts';
 import { describeTime } from '../../mail/invitation/wording.ts';
 import { onUserChange } from '../../node.ts';
 import { DAY_MS } from '../../time.ts';
@@ -9,7 +10,7 @@ import { ask, prop, xml } from '../dav.ts';
 import { type Resource, resourceOf } from '../resources.ts';
 import { instantsOf, localWall, readWhen, writeUtc } from './times.ts';
 
-export type Span = [start: number, end: number]; // instants
+export type { Span }; // instants
 
 export interface Occurrence {
   calendar: Collection;
@@ -100,5 +101,5 @@ export async function loadOccurrences(calendars: Collection[], span: Span): Prom
 export function describeWhen({ start, end, isAllDay }: Occurrence): string {
   const time = (instant: number): number => (isAllDay ? localWall(new Date(instant)) : instant);
 
-  return describeTime({ start: time(start), end: time(end), wallStart: 0, isAllDay });
+  return describeTime({ start: time(start), end: time(end), isAllDay });
 }

@@ -1,7 +1,7 @@
 /* The organizer and the attendees of a meeting. */
 import { isSameAddress } from '../../mail/identities.ts';
-import type { Participant } from '../../mail/invitation/calendar.ts';
-import { type Collection, principal, withoutMailto } from '../collections.ts';
+import { type Participant, participantOf } from '../../mail/invitation/participant.ts';
+import { type Collection, principal } from '../collections.ts';
 import { type Component, type Line, paramOf, withParams } from '../content.ts';
 
 export interface Attendee extends Participant {
@@ -9,15 +9,8 @@ export interface Attendee extends Participant {
 }
 
 export function attendeeOf(line: Line): Attendee {
-  const uri = line.value.trim();
-  const email = /^mailto:/i.test(uri) ? withoutMailto(uri) : paramOf(line, 'EMAIL') || uri;
-  const name = paramOf(line, 'CN');
-
   return {
-    uri,
-    email,
-    name: name && !isSameAddress(name, email) ? name : null,
-    status: paramOf(line, 'PARTSTAT').toUpperCase(),
+    ...participantOf(line.value, (name) => paramOf(line, name)),
     isRoom: paramOf(line, 'CUTYPE').toUpperCase() === 'ROOM',
   };
 }
@@ -28,7 +21,11 @@ export function ownersOf(calendar: Collection): string[] {
 }
 
 export function findLine(event: Component, name: 'ORGANIZER' | 'ATTENDEE', addresses: string[]): Line | undefined {
-  return event.all(name).find((line) => addresses.some((address) => isSameAddress(address, attendeeOf(line).email)));
+  return event.all(name).find((line) => {
+    const { email, uri } = attendeeOf(line);
+
+    return addresses.some((address) => isSameAddress(address, email || uri));
+  });
 }
 
 /* True if somebody else than the calendar's owner decides about the event. */
@@ -42,7 +39,7 @@ export function ownAnswer(event: Component, calendar: Collection): string {
   return paramOf(findLine(event, 'ATTENDEE', ownersOf(calendar)), 'PARTSTAT').toUpperCase() || 'NEEDS-ACTION';
 }
 
-/* The member of an invited group is not listed, and is added under the first of `addresses`. */
+/* A copy from an earlier release may not list the member of an invited group, who is added under the first of `addresses`. */
 export function setAnswer(event: Component, addresses: string[], answer: string): void {
   const line = findLine(event, 'ATTENDEE', addresses);
 
@@ -63,7 +60,7 @@ export function lacksRoom(event: Component): boolean {
     .some(({ isRoom, status }) => isRoom && status === 'DECLINED');
 }
 
-/* For a time to which the guests have not agreed. */
+/* For a new event that was copied from one at another time.  In a stored event, the node resets the answers. */
 export function askAnew(event: Component): void {
   const organizer = event.first('ORGANIZER')?.value.toLowerCase();
 

@@ -33,7 +33,7 @@ function hasWords(event: Component, words: string[]): boolean {
 
 /* A series stands for its next occurrence or, if it is over, its first. */
 function nextOf(master: Component, { text }: Resource, root: Component): Component {
-  const schedule = readCalendar(new TextEncoder().encode(text), 'utf-8', Date.now())?.schedule;
+  const schedule = readCalendar(text, Date.now())?.schedule;
   const next = schedule?.recurrence?.upcoming[0];
   const id = next === undefined ? master.first('DTSTART') : { group: '', name: '', params: '', value: writeUtc(next) };
 

@@ -49,6 +49,27 @@ export function wallIn(zone: Zone, instant: number): number {
   return guess + instant - zone(guess);
 }
 
+export const timeOfDay = (wall: number): number => ((wall % DAY_MS) + DAY_MS) % DAY_MS;
+export const startOfDay = (wall: number): number => wall - timeOfDay(wall);
+export const lengthOf = ({ start, end }: When): number => end - start;
+export const startingAt = (when: When, start: number, length = lengthOf(when)): When => ({
+  ...when,
+  start,
+  end: start + length,
+});
+
+export function isSameWhen(a: When, b: When): boolean {
+  return a.start === b.start && a.end === b.end && a.zone === b.zone && a.isAllDay === b.isAllDay;
+}
+
+/* Returns the same time in the zone of `like`.  Whole days have no zone. */
+export function inZoneOf(like: When, when: When, root: Component): When {
+  if (when.isAllDay || like.isAllDay || when.zone === like.zone) return when;
+  const [start = 0, end = 0] = instantsOf(when, root).map((instant) => wallIn(zoneOf(like.zone, root), instant));
+
+  return { ...like, start, end };
+}
+
 export const localWall = (date: Date): number => date.getTime() - date.getTimezoneOffset() * MINUTE_MS;
 
 export function instantsOf({ start, end, zone, isAllDay }: When, root?: Component): [start: number, end: number] {

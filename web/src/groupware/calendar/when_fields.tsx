@@ -17,13 +17,12 @@ import {
   withParts,
   writeUntil,
 } from './rule.ts';
-import { HOUR_MS, OWN_ZONE, type When } from './times.ts';
+import { HOUR_MS, OWN_ZONE, startOfDay, type When } from './times.ts';
 
 const A_SUNDAY = Date.UTC(2024, 0, 7);
 const WORKING_DAYS = 'MO,TU,WE,TH,FR';
 
 const isoOf = (wall: number): string => new Date(wall).toISOString();
-const timeOfDay = (wall: number): number => ((wall % DAY_MS) + DAY_MS) % DAY_MS;
 const dayName = (wall: number, weekday: 'long' | 'short'): string => formatDay(wall, { weekday, timeZone: 'UTC' });
 
 interface WallFieldProps {
@@ -60,7 +59,7 @@ function WallField({ label, type, wall, onChange }: WallFieldProps): JSX.Element
 }
 
 function withAllDay(when: When, isAllDay: boolean): When {
-  const day = when.start - timeOfDay(when.start);
+  const day = startOfDay(when.start);
 
   if (isAllDay) return { isAllDay, zone: '', start: day, end: Math.max(Math.ceil(when.end / DAY_MS) * DAY_MS, day + DAY_MS) };
   return { isAllDay, zone: OWN_ZONE, start: day + 9 * HOUR_MS, end: when.end - 14 * HOUR_MS };
@@ -96,7 +95,7 @@ export function WhenFields({ when, onChange }: { when: When; onChange: (when: Wh
 
 interface RepeatProps {
   rule: string;
-  when: When;
+  when: When; // of the date, as the rule has it
   root: Component;
   onChange: (rule: string) => void;
 }
@@ -122,6 +121,7 @@ function patternsFor(start: number): [pattern: string, text: string][] {
     ['FREQ=WEEKLY', t('Weekly')],
     ['FREQ=MONTHLY', t('Monthly on day {day}', { day: new Date(start).getUTCDate() })],
     ...[...new Set([nthWeekdayOf(start), nthWeekdayOf(start, isInLastWeek(start))])].map(nth),
+    ['FREQ=MONTHLY;BYMONTHDAY=-1', t('Monthly on the last day')],
     ['FREQ=YEARLY', t('Yearly')],
   ];
 }
@@ -189,7 +189,7 @@ function NumberField({
 function RepeatEnd({ rule, when, root, onChange }: RepeatProps): JSX.Element {
   const { COUNT } = ruleParts(rule);
   const until = readUntil(rule, when, root);
-  const endOfDay = (wall: number): string => writeUntil(wall - timeOfDay(wall) + DAY_MS - 1000, when, root);
+  const endOfDay = (wall: number): string => writeUntil(startOfDay(wall) + DAY_MS - 1000, when, root);
   const change: Change = (parts) => onChange(withParts(rule, { COUNT: '', UNTIL: '', ...parts }));
   const ends: Record<string, RuleParts> = {
     '': {},

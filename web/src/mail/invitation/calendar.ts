@@ -1,19 +1,16 @@
-/* Reads the event of an iCalendar file (RFC 5545), and writes the reply to it (iTIP, RFC 5546 3.2.3). */
+/* Reads the events of an iCalendar file (RFC 5545), and writes the reply to one (iTIP, RFC 5546 3.2.3). */
 import ICAL from 'ical.js';
 
 import { DAY_MS, utcTime } from '../../time.ts';
-import type { Address } from '../types.ts';
 import { decodeText } from '../viewers/charset.ts';
+import { type Participant, participantOf } from './participant.ts';
 import { Expander, type Rule, wallTime } from './rules.ts';
 import { browserZone, type Component, findZone, type Property, rawValues, UTC, type Zone } from './zones.ts';
 
 export const ANSWERS = ['ACCEPTED', 'TENTATIVE', 'DECLINED'] as const;
 export type Answer = (typeof ANSWERS)[number];
 
-export interface Participant extends Address {
-  uri: string; // as the organizer wrote it
-  status: string; // PARTSTAT
-}
+export type Span = [start: number, end: number];
 
 /* Times are Unix milliseconds.  An all-day event has midnights of UTC. */
 export interface Schedule {
@@ -23,10 +20,14 @@ export interface Schedule {
   isAllDay: boolean;
   unknownZone?: string; // the times are taken as local ones
   recurrence?: { rule?: Rule; until?: number; upcoming: number[] };
+  spansIn: (range: Span) => Span[]; // the occurrences that begin there; none if they cannot be computed
 }
 
+/* One event: all VEVENTs of a UID. */
 export interface Calendar {
-  text: string; // of the whole file
+  text: string; // of the whole VCALENDAR
+  positions: number[]; // among its VEVENTs
+  uid: string;
   method: string;
   sequence: number;
   isCancelled: boolean;
@@ -38,11 +39,11 @@ export interface Calendar {
   organizer?: Participant;
   attendees: Participant[];
   schedule?: Schedule; // a reply or a cancellation may have none
-  otherEvents: number;
   events: Component[]; // the series or, without it, its instances
 }
 
 const UPCOMING = 3;
+const SPANS_MAX = 2000;
 const DATES_MAX = 500; // of RDATE, of EXDATE, and of changed instances
 const ZONES_MAX = 10;
 const LINE_MAX = 20_000; // characters; the rest is dropped
@@ -92,22 +93,20 @@ function parameterOf(property: Property, name: string): string {
   return String(property.getParameter(name) ?? '').trim();
 }
 
-/* Apple's servers name people by URLs of their own, with the address in EMAIL. */
-function participantOf(property: Property): Participant {
-  const uri = String(rawValues(property)[0]).trim();
-  const address = /^mailto:|^[^:]*@/i.test(uri) ? uri.replace(/^mailto:/i, '') : parameterOf(property, 'email');
-  const email = address.replace(/%(?:2B|40|27)/gi, decodeURIComponent);
-  const name = parameterOf(property, 'cn');
-
-  return {
-    uri,
-    email,
-    name: name && name.toLowerCase() !== email.toLowerCase() ? name : null,
-    status: parameterOf(property, 'partstat').toUpperCase(),
-  };
+function participantsOf(event: Component, name: string): Participant[] {
+  return event
+    .getAllProperties(name)
+    .map((property) => participantOf(String(rawValues(property)[0]), (key) => parameterOf(property, key.toLowerCase())));
 }
 
 /* Times. ------------------------------------------------------------------------------------------------------------ */
+
+/* What an instance with a RECURRENCE-ID does to its date. */
+interface Change {
+  id: number;
+  span?: Span; // undefined: it is cancelled
+  isRange: boolean; // it also changes the later dates
+}
 
 class Timing {
   private readonly expander = new Expander();
@@ -170,26 +169,63 @@ class Timing {
     return this.zone(wallTime(value) + (until?.isDate ? DAY_MS - 1 : 0));
   }
 
-  /* Returns the next starts after `now`; none if they cannot be computed. */
-  private upcoming(rule: Rule | undefined, instances: Component[], now: number): number[] {
-    const of = (events: Component[], name: string): number[] => this.instants(events.flatMap((e) => e.getAllProperties(name)));
+  private changeOf(instance: Component, length: number): Change | [] {
+    const first = (name: string): number | undefined => this.instants(instance.getAllProperties(name))[0];
+    const [property, id, duration] = [
+      instance.getFirstProperty('recurrence-id'),
+      first('recurrence-id'),
+      textOf(instance, 'duration'),
+    ];
 
+    if (!property || id === undefined) return [];
+    const start = first('dtstart') ?? id;
+    const end = first('dtend') ?? start + (duration ? ICAL.Duration.fromString(duration).toSeconds() * 1000 : length);
+
+    return {
+      id,
+      span: textOf(instance, 'status').toUpperCase() === 'CANCELLED' ? undefined : [start, end],
+      isRange: parameterOf(property, 'range').toUpperCase() === 'THISANDFUTURE',
+    };
+  }
+
+  /* Yields the starts that the rule has, in order.  It leaves out most of those before `from`, which spares their conversion. */
+  private *starts(rule: Rule | undefined, from: number): Generator<number> {
+    const until = (rule && this.until(rule)) ?? Infinity;
+
+    for (const wall of rule ? new Expander().expand(rule, this.wallStart) : [this.wallStart]) {
+      if (wall > until + DAY_MS) return;
+      if (wall >= from - DAY_MS && this.zone(wall) <= until) yield this.zone(wall);
+    }
+  }
+
+  /* Returns the first `count` occurrences that begin in a range; none if they cannot be computed.  As at the node, an instance
+   * counts only if the series has its date, and has not excluded it. */
+  private spans(rule: Rule | undefined, instances: Component[], [from, to]: Span, count: number): Span[] {
     try {
-      const excluded = new Set([...of([this.event], 'exdate'), ...of(instances, 'recurrence-id')]);
-      const isWanted = (start: number): boolean => start >= now && !excluded.has(start);
-      const until = (rule && this.until(rule)) ?? Infinity;
-      const held = instances.filter((instance) => textOf(instance, 'status').toUpperCase() !== 'CANCELLED');
-      const starts: number[] = [];
+      const length = Math.max(this.end() - this.zone(this.wallStart), this.isAllDay ? DAY_MS : 0);
+      const changes = instances.slice(0, DATES_MAX).flatMap((instance) => this.changeOf(instance, length));
+      const shifts = changes.map(({ id, span }) => (span?.[0] ?? id) - id);
+      const [earlier, later] = [-Math.min(0, ...shifts), Math.max(0, ...shifts)];
+      const excluded = new Set(this.instants(this.event.getAllProperties('exdate')));
+      const found = new Map<number, Span>(); // by id
+      let last = to;
 
-      for (const wall of rule ? this.expander.expand(rule, this.wallStart) : [this.wallStart]) {
-        if (starts.length === UPCOMING || wall > until + DAY_MS) break;
-        if (wall < now - DAY_MS) continue; // spares the conversion
-        const start = this.zone(wall);
-        if (start <= until && isWanted(start)) starts.push(start);
+      const add = (id: number): void => {
+        const change = changes.find((one) => one.id === id) ?? changes.findLast((one) => one.isRange && one.id < id);
+        const span = change ? change.span?.map((time) => time + id - change.id) : [id, id + length];
+        const [start = Number.NaN, end = start] = span ?? [];
+
+        if (!excluded.has(id) && start >= from && start < to) found.set(id, [start, end]);
+      };
+
+      changes.sort((a, b) => a.id - b.id);
+      for (const id of this.starts(rule, from - later)) {
+        if (id - earlier > last) break;
+        add(id);
+        if (found.size === count) last = Math.max(...[...found.values()].map(([start]) => start));
       }
-      const added = [...of([this.event], 'rdate').filter(isWanted), ...of(held, 'dtstart').filter((start) => start >= now)];
-
-      return [...new Set([...starts, ...added])].sort((a, b) => a - b).slice(0, UPCOMING);
+      this.instants(this.event.getAllProperties('rdate')).forEach(add);
+      return [...found.values()].sort(([a], [b]) => a - b).slice(0, count);
     } catch {
       return [];
     }
@@ -201,36 +237,31 @@ class Timing {
     const end = Math.max(this.end(), start + (isAllDay ? DAY_MS : 0));
     const value = this.event.getFirstPropertyValue('rrule');
     const rule = value instanceof ICAL.Recur && value.freq ? value : undefined;
+    const upcoming = (): number[] => this.spans(rule, instances, [now, Infinity], UPCOMING).map(([time]) => time);
     const recurrence =
-      rule || this.event.hasProperty('rdate')
-        ? { rule, until: rule && this.until(rule), upcoming: this.upcoming(rule, instances, now) }
-        : undefined;
+      rule || this.event.hasProperty('rdate') ? { rule, until: rule && this.until(rule), upcoming: upcoming() } : undefined;
+    const spansIn = (range: Span): Span[] => this.spans(rule, instances, range, SPANS_MAX);
 
     if ([start, end, recurrence?.until ?? 0].some((time) => Number.isNaN(new Date(time).getTime())))
       throw new RangeError(`invalid time in ${this.start.toICALString()}`);
-    return { start, end, wallStart, isAllDay, unknownZone: this.unknownZone, recurrence };
+    return { start, end, wallStart, isAllDay, unknownZone: this.unknownZone, recurrence, spansIn };
   }
 }
 
-/* The event. -------------------------------------------------------------------------------------------------------- */
+/* The events. ------------------------------------------------------------------------------------------------------- */
 
-/* Returns the first event of a file; undefined: it has none.  Throws if the file is invalid. */
-export function readCalendar(bytes: Uint8Array, charset: string | undefined, now: number): Calendar | undefined {
-  const text = decodeText(unfold(bytes), charset);
-  const root = parse(text);
-  const all = root.getAllSubcomponents('vevent');
-  const uid = all[0] && textOf(all[0], 'uid');
-  const related = all.filter((other, i) => i === 0 || (uid && textOf(other, 'uid') === uid));
-  const instances = related.filter((other) => other.hasProperty('recurrence-id'));
-  const series = related.find((other) => !other.hasProperty('recurrence-id'));
-  const event = series ?? instances[0];
-
-  if (!event) return undefined;
+function readEvent(text: string, root: Component, related: [Component, number][], now: number): Calendar {
+  const all = related.map(([one]) => one);
+  const instances = all.filter((other) => other.hasProperty('recurrence-id'));
+  const series = all.find((other) => !other.hasProperty('recurrence-id'));
+  const event = series ?? instances[0] ?? root;
   const method = textOf(root, 'method').toUpperCase();
   const start = event.getFirstProperty('dtstart') ?? event.getFirstProperty('recurrence-id');
 
   return {
     text,
+    positions: related.map(([, position]) => position),
+    uid: textOf(event, 'uid'),
     method,
     sequence: Number(textOf(event, 'sequence')) || 0,
     isCancelled: method === 'CANCEL' || textOf(event, 'status').toUpperCase() === 'CANCELLED',
@@ -239,12 +270,33 @@ export function readCalendar(bytes: Uint8Array, charset: string | undefined, now
     location: textOf(event, 'location'),
     description: textOf(event, 'description'),
     comment: textOf(event, 'comment'),
-    organizer: event.getAllProperties('organizer').map(participantOf)[0],
-    attendees: event.getAllProperties('attendee').map(participantOf),
+    organizer: participantsOf(event, 'organizer')[0],
+    attendees: participantsOf(event, 'attendee'),
     schedule: start ? new Timing(event, start).schedule(series ? instances : [], now) : undefined,
-    otherEvents: all.length - (series ? related.length : 1),
     events: series ? [series] : instances,
   };
+}
+
+/* Yields the events of a text, which may have several VCALENDARs.  Throws if it is invalid. */
+export function* readEvents(whole: string, now: number): Generator<Calendar> {
+  const [preamble = '', ...files] = whole.split(/^(?=[ \t]*BEGIN:VCALENDAR)/im);
+
+  for (const text of files.length === 0 || /^\s*BEGIN:/i.test(preamble) ? [preamble, ...files] : files) {
+    const root = parse(text);
+    const events = root.getAllSubcomponents('vevent').map((event, position): [Component, number] => [event, position]);
+
+    for (const related of Map.groupBy(events, ([event, position]) => textOf(event, 'uid') || position).values())
+      yield readEvent(text, root, related, now);
+  }
+}
+
+export const decodeCalendar = (bytes: Uint8Array, charset?: string): string => decodeText(unfold(bytes), charset);
+
+/* Returns the first event of a text; undefined: it has none. */
+export function readCalendar(text: string, now: number): Calendar | undefined {
+  const [first] = readEvents(text, now);
+
+  return first;
 }
 
 /* The reply. -------------------------------------------------------------------------------------------------------- */

@@ -1,11 +1,11 @@
-/* The card that shows an event, and the buttons that answer an invitation. */
+/* The cards that show the events of a message, and the buttons that answer an invitation. */
 import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 
 import { size } from '../../format.ts';
-import { useWork } from '../../forms.tsx';
-import { recordInCalendar, type Standing } from '../../groupware/calendar/invitation.ts';
-import { CalendarRows, useStanding } from '../../groupware/calendar/invitation_rows.tsx';
+import { ActionButton, useWork } from '../../forms.tsx';
+import { importAll, loadStanding, recordInCalendar, type Standing } from '../../groupware/calendar/invitation.ts';
+import { CalendarRows, ErrorRow, isPlainEvent, useStanding } from '../../groupware/calendar/invitation_rows.tsx';
 import { plural, t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
@@ -17,25 +17,47 @@ import { charsetOfType } from '../viewers/charset.ts';
 import { type Attachment, bytesOf } from '../viewers/download.tsx';
 import { fileName } from '../viewers/file_name.ts';
 import { answerIn, findResponder, rememberAnswer, sendAnswer } from './answer.ts';
-import { ANSWERS, type Answer, type Calendar, type Participant, readCalendar, type Schedule } from './calendar.ts';
+import { ANSWERS, type Answer, type Calendar, decodeCalendar, readEvents, type Schedule } from './calendar.ts';
+import { Description } from './description.tsx';
+import type { Participant } from './participant.ts';
 import { AnswerButtons, AttendeeList, nameAndAddress, Row } from './parts.tsx';
 import { describeRecurrence, describeTime, describeUpcoming, formatOf } from './wording.ts';
 
 const CALENDAR_MAX = 2 << 20; // bytes
+const FILES_MAX = 10;
+const CARDS_MAX = 10;
 
-/* undefined: the file has no event. */
-export async function loadCalendar(file: Attachment): Promise<Calendar | undefined> {
+interface Contents {
+  events: Calendar[]; // one more than are shown, if there are more
+  errors: string[];
+}
+
+async function eventsIn(file: Attachment): Promise<Calendar[]> {
   const name = fileName(file);
+  const events = [];
 
   if (file.size > CALENDAR_MAX)
     throw new RequestError(t('{name} is too large to show: the limit is {size}.', { name, size: size(CALENDAR_MAX) }));
   const bytes = await bytesOf(file);
 
   try {
-    return readCalendar(bytes, charsetOfType(file.contentType), Date.now());
+    for (const event of readEvents(decodeCalendar(bytes, charsetOfType(file.contentType)), Date.now()))
+      if (events.push(event) > CARDS_MAX) break;
+    return events;
   } catch (error) {
     throw new RequestError(t('{name} is not a valid calendar file: {reason}', { name, reason: messageOf(error) }));
   }
+}
+
+/* An event that a later file repeats is left out.  Throws if no file can be read. */
+export async function loadContents(files: Attachment[]): Promise<Contents> {
+  const results = await Promise.allSettled(files.slice(0, FILES_MAX).map(eventsIn));
+  const failures = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
+  const all = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const byEvent = Map.groupBy(all, ({ uid, summary, schedule }) => `${uid || summary} ${schedule?.start}`);
+
+  if (failures.length === results.length) throw failures[0];
+  return { events: [...byEvent.values()].flatMap((same) => same.slice(0, 1)), errors: failures.map(messageOf) };
 }
 
 function describeReply(attendee: Participant): string | undefined {
@@ -75,24 +97,32 @@ function Times({ schedule }: { schedule: Schedule }): JSX.Element {
   );
 }
 
-/* The calendar knows best, since the user may have answered there.  The reply is mailed first: it matters most, and needs no
- * calendar. */
-function Answers({
-  email,
-  calendar,
-  organizer,
-  standing,
-}: CardProps & { organizer: Address; standing?: Standing }): JSX.Element {
+const isSuperseded = (standing?: Standing): boolean => standing?.state === 'outdated' || standing?.state === 'cancelled';
+
+/* Returns the answer that stands.  The calendar knows best, since the user may have answered or deleted the event there.  The
+ * message's keyword counts only where the calendar has no record: a declined invitation is not added. */
+function answerGiven({ email, isAlone }: CardProps, standing?: Standing): Answer | undefined {
+  const remembered = isAlone ? answerIn((findEmail(email.id, email.accountId) ?? email).keywords) : undefined;
+
+  if (!standing || standing.state === 'refused') return remembered;
+  if (standing.state === 'new') return remembered === 'DECLINED' ? remembered : undefined;
+  return ANSWERS.find((answer) => answer === standing.answer);
+}
+
+/* The reply is mailed first: it matters most, and needs no calendar. */
+function Answers({ organizer, standing, ...props }: CardProps & { organizer: Address; standing?: Standing }): JSX.Element {
   version.use();
-  const remembered = answerIn((findEmail(email.id, email.accountId) ?? email).keywords);
-  const recorded = standing?.state === 'current' ? ANSWERS.find((answer) => answer === standing.answer) : undefined;
+  const { email, calendar, isAlone } = props;
+  const recorded = answerGiven(props, standing);
   const [sent, setSent] = useState<Answer>(); // but not (yet) recorded
-  const given = sent ?? recorded ?? remembered;
+  const given = sent ?? recorded;
   const [isBusy, error, choose] = useWork(async (answer: Answer) => {
+    if (isSuperseded(await loadStanding(email.accountId, calendar).catch(() => standing)))
+      throw new RequestError(t('This invitation has been cancelled or replaced meanwhile.'));
     if (answer !== given) await sendAnswer(email, calendar, organizer, answer);
     setSent(answer);
-    await rememberAnswer(email, answer);
-    if (answer !== recorded)
+    if (isAlone) await rememberAnswer(email, answer);
+    if (answer !== standing?.answer)
       await recordInCalendar(email.accountId, calendar, (await findResponder(email, calendar)).identity.email, answer);
   });
 
@@ -108,23 +138,26 @@ function Answers({
 interface CardProps {
   email: Email;
   calendar: Calendar;
+  isAlone: boolean; // the message has no other event, so its keyword can hold the answer
 }
 
-export function Card({ email, calendar }: CardProps): JSX.Element {
+function Card({ email, calendar, isAlone }: CardProps): JSX.Element {
   const id = useId();
-  const { method, isCancelled, summary, location, description, comment, organizer, attendees, schedule, otherEvents } =
-    calendar;
-  const standing = useStanding(email.accountId, calendar);
-  const isSuperseded = standing?.state === 'outdated' || standing?.state === 'cancelled';
+  const { method, isCancelled, summary, location, description, comment, organizer, attendees, schedule } = calendar;
+  const [standing, error] = useStanding(email.accountId, calendar);
+  const isOpen = Boolean(standing ?? error) && !isCancelled && !isSuperseded(standing);
   // An attached message has no id; it was sent to someone else.
-  const isAnswerable = method === 'REQUEST' && !isCancelled && !isSuperseded && Boolean(email.id) && !email.keywords.$draft;
+  const isAnswerable = method === 'REQUEST' && isOpen && Boolean(email.id) && !email.keywords.$draft;
 
   identities.use();
   useEffect(() => {
     loadIdentities(email.accountId).catch(() => {}); // an answer tries again
   }, [email.accountId]);
   return (
-    <section class={isCancelled ? 'invitation cancelled' : 'invitation'} aria-labelledby={id}>
+    <section
+      class={isCancelled || standing?.state === 'cancelled' ? 'invitation cancelled' : 'invitation'}
+      aria-labelledby={id}
+    >
       <span
         class="invitation-day"
         aria-hidden="true"
@@ -157,25 +190,46 @@ export function Card({ email, calendar }: CardProps): JSX.Element {
               </details>
             </Row>
           )}
-          {comment && <Row label={t('Comment')}>{comment}</Row>}
+          {comment && (
+            <Row label={t('Comment')}>
+              <MessageText text={comment} />
+            </Row>
+          )}
           {description && (
             <Row label={t('Notes')}>
               <details>
                 <summary>{t('Description of the event')}</summary>
-                <MessageText text={description} />
+                <Description text={description} />
               </details>
             </Row>
           )}
           {standing && <CalendarRows accountId={email.accountId} message={calendar} standing={standing} />}
+          {error && <ErrorRow accountId={email.accountId} message={calendar} error={error} />}
         </dl>
-        {otherEvents > 0 && (
-          <p class="quiet">{plural('The file has {n} more event.', 'The file has {n} more events.', otherEvents)}</p>
-        )}
         {isAnswerable && !organizer?.email && <p class="quiet">{t('This invitation has no address to answer to.')}</p>}
         {isAnswerable && organizer?.email && !isOwnAddress(organizer.email, email.accountId) && (
-          <Answers email={email} calendar={calendar} organizer={organizer} standing={standing} />
+          <Answers email={email} calendar={calendar} isAlone={isAlone} organizer={organizer} standing={standing} />
         )}
       </div>
     </section>
+  );
+}
+
+export function Cards({ email, contents: { events, errors } }: { email: Email; contents: Contents }): JSX.Element {
+  return (
+    <>
+      {events.slice(0, CARDS_MAX).map((calendar, i) => (
+        <Card key={i} email={email} calendar={calendar} isAlone={events.length === 1} />
+      ))}
+      {events.length > CARDS_MAX && <p class="quiet">{t('Only the first {n} events are shown.', { n: CARDS_MAX })}</p>}
+      {events.length > 1 && events.every(isPlainEvent) && (
+        <p class="actions">
+          <ActionButton work={() => importAll(email.accountId, events)}>{t('Add all to my calendar')}</ActionButton>
+        </p>
+      )}
+      {errors.map((error) => (
+        <ErrorMessage key={error}>{error}</ErrorMessage>
+      ))}
+    </>
   );
 }

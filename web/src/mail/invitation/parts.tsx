@@ -5,7 +5,8 @@ import type { ComponentChildren, JSX } from 'preact';
 import { t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import type { Address } from '../types.ts';
-import { ANSWERS, type Answer, type Participant } from './calendar.ts';
+import { ANSWERS, type Answer } from './calendar.ts';
+import type { Participant } from './participant.ts';
 
 const LISTED_MAX = 500; // attendees
 const ICONS: Record<Answer, string> = { ACCEPTED: Check, TENTATIVE: CircleQuestionMark, DECLINED: X };
@@ -21,14 +22,21 @@ export function Row({ label, children }: { label: string; children: ComponentChi
   );
 }
 
+/* The members of a group follow it. */
 export function AttendeeList({ of }: { of: Participant[] }): JSX.Element {
   const statuses: Record<string, string> = { ACCEPTED: t('accepted'), TENTATIVE: t('maybe'), DECLINED: t('declined') };
+  const listed = new Set(of.flatMap(({ email, group }) => (email && !group ? email.toLowerCase() : [])));
+  const members = Map.groupBy(of, ({ group }) => (listed.has(group.toLowerCase()) ? group.toLowerCase() : undefined));
+  const rows = (members.get(undefined) ?? [])
+    .flatMap((one) => [one, ...(members.get(one.email.toLowerCase()) ?? [])])
+    .slice(0, LISTED_MAX);
 
   return (
     <ul>
-      {of.slice(0, LISTED_MAX).map((attendee, i) => (
-        <li key={i}>
-          <bdi>{nameAndAddress(attendee)}</bdi> <small>{statuses[attendee.status]}</small>
+      {rows.map((attendee, i) => (
+        <li key={i} class={listed.has(attendee.group.toLowerCase()) ? 'group-member' : undefined}>
+          <bdi>{nameAndAddress(attendee) || attendee.uri}</bdi> <small>{statuses[attendee.status]}</small>{' '}
+          {attendee.isUnreached && <span class="mark bad">{t('not reached')}</span>}
         </li>
       ))}
     </ul>

@@ -8,12 +8,12 @@ import type { Rule } from './rules.ts';
 const WEEKDAYS = ['MO', 'TU', 'WE', 'TH', 'FR', 'SA', 'SU'];
 const A_MONDAY = Date.UTC(2024, 0, 1);
 
-export function formatOf({ isAllDay }: Schedule, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
+export function formatOf({ isAllDay }: Pick<Schedule, 'isAllDay'>, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
   return new Intl.DateTimeFormat(locale, { ...options, ...(isAllDay && { timeZone: 'UTC' }) });
 }
 
 /* "Tue, 5 Jan 2027, 10:00–11:00 CET" */
-export function describeTime(schedule: Schedule): string {
+export function describeTime(schedule: Pick<Schedule, 'start' | 'end' | 'isAllDay' | 'unknownZone'>): string {
   const { start, end, isAllDay, unknownZone } = schedule;
   const day = { weekday: 'short', day: 'numeric', month: 'long', year: 'numeric' } as const;
   const time = { hour: 'numeric', minute: '2-digit', timeZoneName: unknownZone ? undefined : 'short' } as const;
@@ -62,6 +62,8 @@ function monthly({ parts, interval: n }: Rule, schedule: Schedule): string | und
 
     return plural('Every month on the {position} {weekday}', 'Every {n} months on the {position} {weekday}', n, values);
   }
+  if (!BYDAY && !BYSETPOS && BYMONTHDAY.join() === '-1')
+    return plural('Every month on the last day', 'Every {n} months on the last day', n);
   if (BYDAY || BYSETPOS || BYMONTHDAY.some((day) => day < 0)) return undefined;
   return plural('Every month on day {days}', 'Every {n} months on day {days}', n, { days: join(BYMONTHDAY.map(String)) });
 }

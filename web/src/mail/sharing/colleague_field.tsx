@@ -11,15 +11,17 @@ interface Props {
   value: string;
   onChange: (value: string) => void;
   except: string[]; // addresses that are not suggested
+  groups?: Principal[]; // that are suggested too
 }
 
-export function ColleagueField({ value, onChange, except }: Props): JSX.Element {
+export function ColleagueField({ value, onChange, except, groups }: Props): JSX.Element {
   const id = useId();
-  const [found, setFound] = useState<Principal[]>([]);
+  const [users, setUsers] = useState<Principal[]>([]);
   const [active, setActive] = useState(0);
   const [isOpen, setOpen] = useState(false);
   const text = value.trim().toLowerCase();
   const limit = SUGGESTIONS_MAX + Math.min(except.length, 100);
+  const found = [...(groups ?? []), ...users];
   const isComplete = found.some(({ email }) => email === text);
   const suggestions = found
     .filter(({ email }) => isOpen && text && !isComplete && email.includes(text) && !except.includes(email))
@@ -31,7 +33,7 @@ export function ColleagueField({ value, onChange, except }: Props): JSX.Element 
 
     if (text)
       searchPrincipals(text, limit).then(
-        (list) => isCurrent && setFound(list),
+        (list) => isCurrent && setUsers(list),
         () => {}, // submitting the form reports the cause
       );
     return () => {
@@ -64,7 +66,7 @@ export function ColleagueField({ value, onChange, except }: Props): JSX.Element 
         aria-expanded={suggestions.length > 0}
         aria-controls={`${id}-list`}
         aria-activedescendant={current && `${id}-${current.id}`}
-        placeholder={t('Email address')}
+        placeholder={groups ? t('Address of a person or a group') : t('Email address')}
         inputMode="email"
         autocomplete="off"
         autocapitalize="none"
