@@ -1,1 +1,0 @@
-import{m as r}from"./chunk.NNWRRTPX.js";import{c as t}from"./chunk.AYOSURSS.js";import{i as e}from"./chunk.YLMHNKFH.js";var n=new Set([t]);function s(o,{prefetch:a=!1}={}){return a&&n.add(o),()=>o().catch(()=>{throw new r(e("A part of this page could not be loaded. Reload the page and try again."))})}function c(){for(let o of n)o().catch(()=>{})}export{s as a,c as b};

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.53LY6XK2.js";import"./chunk.NNWRRTPX.js";import"./chunk.AYOSURSS.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.NSSLZPYZ.js";import"./chunk.Q67DSW44.js";import"./chunk.COXHYSTS.js";import"./chunk.NNWRRTPX.js";import"./chunk.AYOSURSS.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.NML524D3.js";import"./chunk.BUVDQPEB.js";import"./chunk.VU2I3W7V.js";import"./chunk.FXLQQQXS.js";import"./chunk.SOQUFMSK.js";import"./chunk.COXHYSTS.js";import"./chunk.NNWRRTPX.js";import"./chunk.AYOSURSS.js";import"./chunk.4KLMDKWC.js";import"./chunk.YLMHNKFH.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
