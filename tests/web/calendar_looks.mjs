@@ -22,7 +22,8 @@ await browseCalendar(
     await entry(page, 'Stand-up, 09:00–09:30, Wednesday').click();
     await press(page, 'Edit');
     await page.getByLabel('Guests', { exact: true }).fill('bob@example.org,');
-    await page.getByText('free', { exact: true }).nth(1).waitFor();
+    await page.getByText('free', { exact: true }).waitFor();
+    await page.getByText('busy on 2 dates').waitFor(); // Ada's trade fair
     await look('editor');
     await press(page, 'Cancel');
     await press(page, 'Discard');
