@@ -16,6 +16,9 @@
 #define SEQUENCE_MASK  ((1u << 22) - 1)
 #define TIME_SHIFT     30u
 
+#define REACH_ID  (MEETING_SERIES - 1) /* of the entry with the time of an answer, and its last date in minutes */
+#define REACH_MAX ((UINT64_C(1) << TIME_SHIFT) - 1)
+
 #define WHO_NOBODY 1u /* the key with which a time's `since` is stored, plus 1 */
 
 /* A date that differs from its series in answers needs an override.  One edit may cause this many; ours. */
@@ -108,7 +111,7 @@ struct rule_change {
 /* True if the owner's own deletion is why `before` lacks the date. */
 static bool is_deleted(const struct answers *a, const struct meeting_date *d)
 {
-	return (ledger_get(a->ledger, key_of(WHO_SELF, d->id, d->span)) & ANSWER_MASK) == PARTSTAT_DELETED + 1;
+	return answers_get(a, WHO_SELF, d) == PARTSTAT_DELETED;
 }
 
 static struct rule_change compare_rules(const struct answers *a, const struct meeting *before)
@@ -118,8 +121,9 @@ static struct rule_change compare_rules(const struct answers *a, const struct me
 	MEETING_EACH_DATE(d, a->m)
 	{
 		const struct meeting_date *was = meeting_find(before, d->id);
-		const bool is_kept = was && was->parent && meeting_same_span(was->regular.span, d->regular.span) &&
-				     (!was->is_gone || is_deleted(a, d));
+		const bool is_kept = was && was->parent && !was->is_gone
+					     ? meeting_same_span(was->regular.span, d->regular.span)
+					     : is_deleted(a, d);
 
 		change.n_kept += is_kept;
 		change.n_added += !is_kept && d->parent && d->id <= before->horizon;
@@ -131,7 +135,8 @@ void answers_keep_series(struct answers *a, const struct meeting *before)
 {
 	const struct ical_span was = before->series->span;
 
-	if (meeting_same_span(a->m->series->span, was) || compare_rules(a, before).n_kept == 0)
+	if (before->series->is_gone || meeting_same_span(a->m->series->span, was) ||
+	    compare_rules(a, before).n_kept == 0)
 		return;
 	(void)ledger_raise(a->ledger, ledger_key(FACT_FORMER_START, was.from), 1);
 	*a = answers_of(a->ledger, a->m);
@@ -146,12 +151,12 @@ static bool is_series_new(const struct answers *a, const struct meeting *before,
 	const size_t most = for_lines < SINGLED_OUT_MAX ? for_lines : SINGLED_OUT_MAX;
 
 	*keeps_old = change.n_kept <= most;
-	if (before->series->is_gone)
+	if (before->series->is_gone && !is_deleted(a, a->m->series))
 		return true;
 	if (change.n_kept == 0)
 		return change.n_added > 0 || !meeting_same_span(a->m->series->span, before->series->span);
 	return change.n_added > most ||
-	       (change.n_added > 0 && *keeps_old &&
+	       (change.n_added > 0 && *keeps_old && !before->series->is_gone &&
 		ical_hash_lines(a->m->series->part->c, "RRULE") != ical_hash_lines(before->series->part->c, "RRULE"));
 }
 
@@ -162,9 +167,9 @@ static uint32_t carry_since(const struct answers *a, const struct answers *befor
 
 	if (was && meeting_same_span(was->span, d->span))
 		return answers_since(before, was);
-	if (is_deleted(a, d) || (!was && d->id > before->m->horizon && !has_own_time(d)))
-		return answers_since(before, d);
-	return sequence;
+	if (is_deleted(a, d))
+		return answers_since(a, d);
+	return !was && d->id > before->m->horizon && !has_own_time(d) ? answers_since(before, d) : sequence;
 }
 
 void answers_reschedule(struct answers *a, const struct answers *before, uint32_t sequence)
@@ -260,29 +265,60 @@ static uint64_t if_valid(uint64_t entry, uint32_t since)
 	return sequence_in(entry) >= capped(since) ? entry : 0;
 }
 
-static uint64_t find_series_entry(const struct answers *a, uint64_t who)
+static uint64_t find_for_series(const struct answers *a, uint64_t who, int64_t id)
 {
 	const struct ical_span span = a->m->series->span;
-	uint64_t newest = ledger_get(a->ledger, key_of(who, MEETING_SERIES, span));
+	uint64_t newest = ledger_get(a->ledger, key_of(who, id, span));
 
 	for (size_t i = 0; i < a->n_former_starts; i++) {
 		const struct ical_span former = { a->former_starts[i], a->former_starts[i] + span.to - span.from };
-		const uint64_t entry = ledger_get(a->ledger, key_of(who, MEETING_SERIES, former));
+		const uint64_t entry = ledger_get(a->ledger, key_of(who, id, former));
 
 		newest = entry > newest ? entry : newest;
 	}
 	return newest;
 }
 
+static uint64_t in_minutes(int64_t time)
+{
+	return time < 0 ? 0 : (uint64_t)time / 60 < REACH_MAX ? (uint64_t)time / 60 : REACH_MAX;
+}
+
+void answers_put_reach(struct answers *a, uint64_t who, struct ical_span series, int64_t time, int64_t last)
+{
+	(void)ledger_raise(a->ledger, key_of(who, REACH_ID, series), (uint64_t)time << TIME_SHIFT | in_minutes(last));
+}
+
+/* (A4) */
+static uint64_t find_series_entry(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	const uint64_t entry = find_for_series(a, who, MEETING_SERIES);
+	const uint64_t reach = entry && d != a->m->series ? find_for_series(a, who, REACH_ID) : 0;
+
+	if (!reach || reach >> TIME_SHIFT != entry >> TIME_SHIFT)
+		return entry;
+	return has_own_time(d) || in_minutes(d->id) > (reach & REACH_MAX) ? 0 : entry;
+}
+
+static uint64_t find_own_entry(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	if (d == a->m->series || !a->m->recurs)
+		return 0;
+	return if_valid(ledger_get(a->ledger, key_of(who, d->id, d->span)), answers_since(a, d));
+}
+
+bool answers_has_own(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	return find_own_entry(a, who, d) != 0;
+}
+
 /* (A3) */
 static uint64_t find_entry(const struct answers *a, uint64_t who, const struct meeting_date *d)
 {
 	const uint32_t since = answers_since(a, d);
-	const uint64_t series = if_valid(find_series_entry(a, who), since);
-	uint64_t own = 0;
+	const uint64_t series = if_valid(find_series_entry(a, who, d), since);
+	uint64_t own = find_own_entry(a, who, d);
 
-	if (d != a->m->series && a->m->recurs)
-		own = if_valid(ledger_get(a->ledger, key_of(who, d->id, d->span)), since);
 	if (!own && d->parent && d->parent->is_range)
 		own = if_valid(ledger_get(a->ledger, key_of(who, d->parent->id, d->parent->span)), since);
 	if (own && series >> TIME_SHIFT > own >> TIME_SHIFT && partstat_shown(answer_in(series)) == PARTSTAT_DECLINED)
@@ -364,32 +400,50 @@ static void write_answer(struct meeting *m, struct meeting_date *d, uint64_t who
 		ical_set_param(g->line, "PARTSTAT", partstat_name(answer), m->arena);
 }
 
-static bool has_other_dates(const struct meeting *m, const struct meeting_date *d)
+/* Of a series that its owner has deleted, only the dates with a new time come back. */
+static void write_deletions(struct answers *a)
 {
-	return meeting_next(m, m->series) != d || meeting_next(m, (struct meeting_date *)d + 1);
+	struct meeting *m = a->m;
+	const bool is_series_deleted = !m->series->is_gone && answers_get(a, WHO_SELF, m->series) == PARTSTAT_DELETED;
+
+	MEETING_EACH_DATE(d, m)
+	if (answers_get(a, WHO_SELF, d) == PARTSTAT_DELETED)
+		(is_series_deleted ? meeting_revert : meeting_exclude)(m, d);
+	else if (is_series_deleted)
+		meeting_single_out(m, d);
+	if (is_series_deleted)
+		meeting_drop_series(m);
+}
+
+static bool has_deletions(const struct answers *a)
+{
+	MEETING_EACH(d, a->m)
+	if (answers_get(a, WHO_SELF, d) == PARTSTAT_DELETED)
+		return a->m->recurs && !answers_are_all_deleted(a);
+	return false;
 }
 
 bool answers_write(struct answers *a, uint64_t who)
 {
 	struct meeting *m = a->m;
-	bool has_changed = false;
+	const bool deletes = who == WHO_SELF && has_deletions(a);
+	bool has_changed = deletes;
 
 	MEETING_EACH(d, m)
 	{
 		const struct meeting_guest *g = d == m->series || m->recurs ? meeting_find_guest(d->part, who) : NULL;
 		const enum partstat answer = g ? answers_get(a, who, d) : PARTSTAT_NEEDS_ACTION;
 
-		if (answer == PARTSTAT_DELETED && d != m->series && is_deleted(a, d) && has_other_dates(m, d))
-			meeting_exclude(m, d);
-		else if (g && partstat_of(g->line) != partstat_shown(answer))
+		if (g && partstat_of(g->line) != partstat_shown(answer) && !(deletes && answer == PARTSTAT_DELETED)) {
 			write_answer(m, d, who, answer);
-		else
-			continue;
-		has_changed = true;
+			has_changed = true;
+		}
 	}
 	MEETING_EACH_DATE(d, m)
 	if (has_changed && meeting_has_instance(d))
 		meeting_tidy(m, d);
+	if (deletes)
+		write_deletions(a);
 	return has_changed;
 }
 
@@ -406,8 +460,8 @@ bool answers_write_all(struct answers *a)
 
 bool answers_are_all_deleted(const struct answers *a)
 {
-	MEETING_EACH(d, a->m)
+	MEETING_EACH_DATE(d, a->m)
 	if (answers_get(a, WHO_SELF, d) != PARTSTAT_DELETED)
 		return false;
-	return true;
+	return meeting_next(a->m, a->m->series + 1) || answers_get(a, WHO_SELF, a->m->series) == PARTSTAT_DELETED;
 }

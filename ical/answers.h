@@ -6,6 +6,8 @@
  * (A1) An entry is one guest's answer for the series or for one date, at one time.  The later entry replaces it.
  * (A2) Each time has held *since* some SEQUENCE.  An answer to a lower SEQUENCE does not count for it.
  * (A3) A date has its own answer, or else that for the series.  A later refusal of the series covers all dates.
+ * (A4) Both sides of a partition may use one SEQUENCE.  So a node's answer for a series names the last date that it
+ *      knows, and covers only regular dates up to there.  It answers the others one by one.
  *
  * Nothing here blocks. */
 #ifndef ICAL_ANSWERS_H
@@ -66,6 +68,10 @@ void answers_take_since(struct answers *a);
 enum partstat answers_get(const struct answers *a, uint64_t who, const struct meeting_date *d);
 /* Records an answer of that rank.  `d` need not be in the meeting. */
 void answers_put(struct answers *a, uint64_t who, const struct meeting_date *d, enum partstat answer, uint64_t rank);
+/* (A4) Records the last date that the answer for the series at that time covers. */
+void answers_put_reach(struct answers *a, uint64_t who, struct ical_span series, int64_t time, int64_t last);
+/* True if the date has an answer of its own that counts. */
+bool answers_has_own(const struct answers *a, uint64_t who, const struct meeting_date *d);
 /* Records an answer that comes right after the known ones, so that any later reply replaces it. */
 void answers_impose(struct answers *a, uint64_t who, const struct meeting_date *d, enum partstat answer);
 /* Imposes the guest's answers in the text, where the ledger says otherwise: after an import, for example. */

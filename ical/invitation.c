@@ -73,14 +73,12 @@ static void cancel_series(struct invitation *copy, uint64_t rank)
 		mark_all_cancelled(m, rank);
 		return;
 	}
-	for (struct meeting_date *d = m->series; d < m->end; d++) {
-		const bool remains =
-			d != m->series && meeting_has_instance(d) && is_later(invitation_rank(copy, d->id), rank);
-
-		if (!remains)
+	for (struct meeting_date *d = m->series + 1; d < m->end; d++)
+		if (is_later(invitation_rank(copy, d->id), rank))
+			d->is_gone = !meeting_has_instance(d);
+		else
 			meeting_revert(m, d);
-		*d = (struct meeting_date){ d->id, d->span, remains ? d->part : NULL, .is_gone = !remains };
-	}
+	meeting_drop_series(m);
 }
 
 /* Google and Outlook send a series without its exceptions, so only a higher SEQUENCE brings a date back. */

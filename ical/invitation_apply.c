@@ -154,13 +154,15 @@ static void note_series(struct requesting *r)
 
 /* Answers. --------------------------------------------------------------------------------------------------------- */
 
-/* A room decides again about what it has declined, and about everything once it has given the time away. */
+/* An invitation that was deleted comes back if its guest asks for it, or is invited again after a cancellation.
+ * A room decides again about what it has declined, and about everything once it has given the time away. */
 static bool is_reopened(const struct requesting *r, enum partstat answer)
 {
 	const struct itip_arrival *a = r->arrival;
 
 	if (answer == PARTSTAT_DELETED)
-		return a->source == ITIP_FROM_USER && !a->stored;
+		return !a->stored &&
+		       (a->source == ITIP_FROM_USER || ledger_fact(r->ledger, FACT_CANCELLED, MEETING_SERIES));
 	if (!a->party.is_room || a->source == ITIP_FROM_REFRESH)
 		return false;
 	return answer == PARTSTAT_DECLINED ||
@@ -180,6 +182,7 @@ static void settle_answers(const struct requesting *r, struct answers *next)
 	const struct answers *before = r->stored->answers;
 	const uint32_t least = before->m->calendar ? answers_since(before, before->m->series) + 1 : 0;
 	const uint32_t said = ical_sequence(ical_main(r->message->calendar));
+	const bool is_asked_anew = r->arrival->party.is_room || r->arrival->source == ITIP_FROM_USER;
 
 	if (r->is_native) {
 		answers_take_since(next);
@@ -192,7 +195,7 @@ static void settle_answers(const struct requesting *r, struct answers *next)
 		answers_seed(next, WHO_SELF); /* what the organizer says stands, as for a booking */
 	MEETING_EACH(d, next->m)
 	if ((d == next->m->series || next->m->recurs) && is_reopened(r, answers_get(next, WHO_SELF, d)))
-		answers_impose(next, WHO_SELF, d, PARTSTAT_NEEDS_ACTION);
+		answers_impose(next, WHO_SELF, d, is_asked_anew ? PARTSTAT_NEEDS_ACTION : PARTSTAT_DECLINED);
 	(void)answers_write(next, WHO_SELF);
 }
 
@@ -239,12 +242,6 @@ static enum itip_standing standing_of_old(const struct requesting *r, int64_t id
 	return stored->calendar && (known == r->rank || says_the_same(r)) ? ITIP_ADDED : ITIP_OUTDATED;
 }
 
-/* An invitation that its guest has deleted comes back only with a new time, or after a cancellation. */
-static bool stays_deleted(const struct requesting *r, const struct answers *next)
-{
-	return answers_are_all_deleted(next) && !ledger_fact(r->ledger, FACT_CANCELLED, MEETING_SERIES);
-}
-
 static void conclude(const struct requesting *r, const struct answers *next)
 {
 	const struct meeting *stored = r->stored->answers->m;
@@ -253,7 +250,7 @@ static void conclude(const struct requesting *r, const struct answers *next)
 	ICAL_EACH_INSTANCE(c, r->next)
 		ical_remove(c, TIME_SEQUENCE_NAME);
 	a->outcome.is_minor = meeting_hash_content(next->m) == meeting_hash_content(stored);
-	a->result = a->stored || !(meeting_is_off(next->m) || stays_deleted(r, next)) ? r->next : NULL;
+	a->result = a->stored || !(meeting_is_off(next->m) || answers_are_all_deleted(next)) ? r->next : NULL;
 	a->standing = a->stored && !a->outcome.is_minor ? ITIP_WAITING
 		      : is_called_off(r, next->m)       ? ITIP_CANCELLED
 		      : a->stored                       ? ITIP_ADDED

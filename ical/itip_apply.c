@@ -79,19 +79,22 @@ static bool is_current_time(const struct meeting *m, const struct meeting_date *
 }
 
 /* An answer for another time is kept for that time: this node may not have heard of the move yet. */
-static bool take_answer(struct itip_arrival *a, struct answers *stored, const struct meeting_date *said, bool is_native)
+static bool take_answer(struct itip_arrival *a, struct answers *stored, const struct meeting_date *said)
 {
 	const struct meeting *m = stored->m;
 	const struct ical_line *line = itip_find_attendee(said->part->c, a->from); /* (T1) */
-	const struct meeting_date *d = meeting_find_kept(m, said->id);
-	const uint32_t current = d ? ical_sequence(d->part->c) : UINT32_MAX, sequence = ical_sequence(said->part->c);
-	const int64_t time = ical_find(said->part->c, "DTSTAMP") ? rank_time(rank_of_instance(said->part->c)) : a->now;
+	const struct meeting_date *d = meeting_find_kept(m, said->id), *answered;
+	const uint64_t rank = ical_find(said->part->c, "DTSTAMP") ? rank_of_instance(said->part->c)
+								  : rank_of(ical_sequence(said->part->c), a->now);
+	struct ical_time last;
 
 	if (!line)
 		return false;
 	d = d && !m->recurs ? m->series : d;
-	answers_put(stored, a->from, d && is_current_time(m, d, said) ? d : said, partstat_of(line),
-		    rank_of(is_native || sequence < current ? sequence : current, time));
+	answered = d && is_current_time(m, d, said) ? d : said;
+	answers_put(stored, a->from, answered, partstat_of(line), rank);
+	if (ical_time_of(said->part->c, LAST_DATE_NAME, &last))
+		answers_put_reach(stored, a->from, answered->span, rank_time(rank), last.wall);
 	return d && meeting_find_guest(d->part, a->from) && answers_get(stored, a->from, d) == partstat_of(line);
 }
 
@@ -114,7 +117,7 @@ static enum fail take_reply(struct itip_arrival *a, struct answers *stored, cons
 		return fail_with(why, FAIL_REFUSED, "its sender is not an attendee");
 	for (const struct meeting_date *said = message->series; said < message->end; said++)
 		if (meeting_has_instance(said))
-			counts |= take_answer(a, stored, said, itip_is_native(message->calendar));
+			counts |= take_answer(a, stored, said);
 	a->result = answers_write(stored, a->from) ? stored->m->calendar : NULL;
 	a->outcome = (struct itip_outcome){ .is_minor = true, .needs_refresh = a->result != NULL };
 	a->standing = meeting_is_off(stored->m) ? ITIP_CANCELLED

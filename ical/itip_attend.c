@@ -29,6 +29,15 @@ static uint32_t answered_sequence(const struct attending *s, const struct meetin
 	return is_native ? rank_sequence(heard) : ical_sequence(d->part->c);
 }
 
+static int64_t last_date(const struct meeting *m)
+{
+	int64_t last = m->series->span.from;
+
+	MEETING_EACH_DATE(d, m)
+	last = d->id;
+	return m->tail ? ICAL_TIME_MAX : last;
+}
+
 static void add_to_reply(struct attending *s, const struct meeting *m, const struct meeting_date *d,
 			 enum partstat answer)
 {
@@ -50,6 +59,8 @@ static void add_to_reply(struct attending *s, const struct meeting *m, const str
 	if (s->change->comment.len > 0 && answer == PARTSTAT_DECLINED)
 		(void)ical_add(c, "COMMENT", ical_escape(s->change->comment, m->arena), m->arena);
 	itip_add_instance(reply, c, rank_of(answered_sequence(s, d), s->time), m->arena);
+	if (d == m->series)
+		(void)ical_add(c, LAST_DATE_NAME, ical_utc_write(last_date(m), m->arena), m->arena);
 }
 
 static bool is_yes(enum partstat answer)
@@ -62,6 +73,8 @@ static void give_answer(struct attending *s, struct answers *in, const struct me
 	const uint32_t sequence = answered_sequence(s, d), since = answers_since(in, d);
 
 	answers_put(in, WHO_SELF, d, answer, rank_of(sequence > since ? sequence : since, s->time));
+	if (d == in->m->series)
+		answers_put_reach(in, WHO_SELF, d->span, s->time, last_date(in->m));
 	(void)ledger_raise(in->ledger, ledger_key(FACT_SENT, 0), rank_of(0, s->time));
 	if (!s->change->is_silent && itip_is_ours_to_tell(s->organizer))
 		add_to_reply(s, in->m, d, answer);
@@ -79,23 +92,42 @@ static bool find_stored_answer(const struct attending *s, const struct meeting_d
 	return own && meeting_same_span(was->span, d->span);
 }
 
-/* A client that answers a series may leave the overrides alone.  Plain ones follow; the others are named in the reply,
- * since other servers do not take an answer for the series to cover them. */
-static bool is_answer(const struct attending *s, const struct meeting_date *d, enum partstat said)
+/* True if the text answers the date by itself.  A client that answers a series may leave the overrides alone, and then
+ * plain ones follow.  A stale client has not seen a newer answer, and takes none back. */
+static bool find_answer(const struct attending *s, const struct meeting_date *d, bool stands_alone, enum partstat *out)
 {
-	const enum partstat known = answers_get(s->after, WHO_SELF, d);
-	const bool stands_alone = meeting_has_instance(d) && (!meeting_is_plain(d) || s->change->party.is_room);
 	enum partstat stored;
+	const bool is_stored = find_stored_answer(s, d, &stored);
 
-	if (s->change->is_stale && (said == PARTSTAT_NEEDS_ACTION || !meeting_has_instance(d)))
-		return false;
-	if (itip_is_forced(s->organizer) && meeting_has_instance(d))
-		return true;
-	if (stands_alone && s->has_answered_series)
-		return true;
-	if (find_stored_answer(s, d, &stored) && stored == said && !stands_alone)
-		return false;
-	return said != partstat_shown(known) || (known == PARTSTAT_DELETED && !s->change->before);
+	*out = partstat_of(meeting_find_guest(d->part, WHO_SELF)->line);
+	if (s->change->is_stale && is_stored &&
+	    (*out == PARTSTAT_NEEDS_ACTION || !(meeting_has_instance(d) || s->has_answered_series)))
+		*out = stored;
+	return stands_alone || !is_stored ? !(s->change->is_stale && !is_stored) : *out != stored;
+}
+
+/* Other servers do not take an answer for the series to cover its overrides, so the reply names those. */
+static void take_answer(struct attending *s, const struct meeting_date *d)
+{
+	const bool stands_alone = meeting_has_instance(d) && (!meeting_is_plain(d) || s->change->party.is_room);
+	const enum partstat known = answers_get(s->after, WHO_SELF, d);
+	enum partstat said;
+
+	if (!find_answer(s, d, stands_alone, &said))
+		said = known;
+	if (said == PARTSTAT_DELETED)
+		return;
+	if (said == known && !(itip_is_forced(s->organizer) && meeting_has_instance(d)) &&
+	    !(s->has_answered_series && (stands_alone || answers_has_own(s->after, WHO_SELF, d))))
+		return;
+	s->change->outcome.is_accepted |= is_yes(said) && !is_yes(known);
+	s->has_answered_series |= d == s->after->m->series;
+	give_answer(s, s->after, d, said);
+}
+
+static bool is_attended(const struct meeting *m, const struct meeting_date *d)
+{
+	return meeting_is_on(m, d) && meeting_find_guest(d->part, WHO_SELF);
 }
 
 static void take_answers(struct attending *s)
@@ -103,16 +135,8 @@ static void take_answers(struct attending *s)
 	struct meeting *m = s->after->m;
 
 	MEETING_EACH(d, m)
-	{
-		const struct meeting_guest *own = meeting_is_on(m, d) ? meeting_find_guest(d->part, WHO_SELF) : NULL;
-		const enum partstat said = partstat_of(own ? own->line : NULL);
-
-		if (!own || (d != m->series && !m->recurs) || !is_answer(s, d, said))
-			continue;
-		s->change->outcome.is_accepted |= is_yes(said) && !is_yes(answers_get(s->after, WHO_SELF, d));
-		s->has_answered_series |= d == m->series;
-		give_answer(s, s->after, d, said);
-	}
+	if (is_attended(m, d) && (d == m->series || m->recurs))
+		take_answer(s, d);
 }
 
 /* Deletions. ------------------------------------------------------------------------------------------------------- */
@@ -150,11 +174,6 @@ static bool is_declined(const struct attending *s, const struct meeting_date *d)
 	return partstat_shown(answers_get(s->before, WHO_SELF, d)) == PARTSTAT_DECLINED;
 }
 
-static bool is_attended(const struct meeting *m, const struct meeting_date *d)
-{
-	return meeting_is_on(m, d) && meeting_find_guest(d->part, WHO_SELF);
-}
-
 /* (M2) Deleting a date declines it. */
 static void take_deleted_dates(struct attending *s)
 {
@@ -173,10 +192,9 @@ static void delete_meeting(struct attending *s)
 
 	MEETING_EACH(d, m)
 	is_known &= !is_attended(m, d) || is_declined(s, d);
-	if (is_attended(m, m->series))
-		delete_date(s, m->series, is_known);
-	else
-		take_deleted_dates(s);
+	MEETING_EACH(d, m)
+	if (is_attended(m, d) && (!meeting_is_plain(d) || answers_has_own(s->before, WHO_SELF, d)))
+		delete_date(s, d, is_known);
 }
 
 /* The change. ------------------------------------------------------------------------------------------------------ */

@@ -7,6 +7,9 @@
 /* A CANCEL names with it those who stay invited, because they may get it through a group too. */
 #define REMAINING_NAME "X-POSTHORN-REMAINING"
 
+/* A REPLY for a series names with it the last date that it covers (answers.h, A4). */
+#define LAST_DATE_NAME "X-POSTHORN-LAST-DATE"
+
 /* True if the server, and not the client, sends this ATTENDEE or ORGANIZER its messages. */
 bool itip_is_ours_to_tell(const struct ical_line *l);
 bool itip_is_forced(const struct ical_line *l);

@@ -126,6 +126,8 @@ void meeting_tidy(struct meeting *m, struct meeting_date *d);
 /* Deletes a date, and undoes the exclusion of one that has an override. */
 void meeting_exclude(struct meeting *m, struct meeting_date *d);
 void meeting_include(struct meeting *m, struct meeting_date *d);
+/* Removes the master, so that only the overrides remain. */
+void meeting_drop_series(struct meeting *m);
 /* Ends the series before that date. */
 void meeting_end_before(struct meeting *m, struct meeting_date *d);
 /* Has the overrides that were plain in `before`, and have not been edited, follow their parent.  They exist for the

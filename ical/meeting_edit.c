@@ -146,6 +146,17 @@ void meeting_include(struct meeting *m, struct meeting_date *d)
 	d->is_gone = !d->parent;
 }
 
+void meeting_drop_series(struct meeting *m)
+{
+	for (struct meeting_date *d = m->series; d < m->end; d++) {
+		const bool remains = d != m->series && !d->is_gone && meeting_has_instance(d);
+
+		if (!remains)
+			meeting_revert(m, d);
+		*d = (struct meeting_date){ d->id, d->span, remains ? d->part : NULL, .is_gone = !remains };
+	}
+}
+
 /* RFC 5545 3.3.10: UNTIL is in UTC, unless the start is a date or a floating time. */
 static struct view end_rule(const struct meeting *m, struct view rule, int64_t last)
 {

@@ -3,8 +3,11 @@
 #include <xxhash.h>
 
 #include "ical/fields.h"
+#include "ical/ledger.h"
 
 #include "lib/base/banned.h"
+
+#define REBASED_NAMES_MAX 200u /* ours */
 
 static const struct {
 	enum field_class class;
@@ -44,22 +47,113 @@ uint64_t field_hash_told(const struct ical_line *l)
 	return hash;
 }
 
-void fields_replace(struct ical_component *instance, unsigned classes, const struct ical_component *from,
-		    struct arena *arena)
+/* Replacing. ------------------------------------------------------------------------------------------------------- */
+
+/* `only` is a name, or empty. */
+static bool is_chosen(struct view name, unsigned classes, struct view only)
+{
+	return only.len > 0 ? view_equal_nocase(name, only) : field_class_of(name) & classes;
+}
+
+static void replace(struct ical_component *instance, unsigned classes, struct view only,
+		    const struct ical_component *from, struct arena *arena)
 {
 	ICAL_EACH_LINE(l, instance)
-		if (field_class_of(l->name) & classes)
+		if (is_chosen(l->name, classes, only))
 			l->name = VIEW_NONE;
 	ical_remove_unnamed(instance);
 	ICAL_EACH_CHILD(child, instance)
-		if (field_class_of(child->name) & classes)
+		if (is_chosen(child->name, classes, only))
 			ical_remove_child(instance, child);
 	if (!from)
 		return;
 	ICAL_EACH_LINE(l, from)
-		if (field_class_of(l->name) & classes)
+		if (is_chosen(l->name, classes, only))
 			(void)ical_add_line(instance, l, arena);
 	ICAL_EACH_CHILD(child, from)
-		if (field_class_of(child->name) & classes)
+		if (is_chosen(child->name, classes, only))
 			ical_add_child(instance, ical_copy(child, arena));
+}
+
+void fields_replace(struct ical_component *instance, unsigned classes, const struct ical_component *from,
+		    struct arena *arena)
+{
+	replace(instance, classes, VIEW_NONE, from, arena);
+}
+
+/* Rebasing. -------------------------------------------------------------------------------------------------------- */
+
+struct rebasing {
+	struct ical_component *instance;
+	unsigned classes;
+	const struct ical_component *former, *master;
+	struct ledger done; /* the names */
+};
+
+static uint64_t hash_named(const struct ical_component *c, struct view name)
+{
+	uint64_t sum = 0;
+
+	ICAL_EACH_LINE(l, c)
+		if (view_equal_nocase(l->name, name))
+			sum += field_class_of(name) == FIELDS_TOLD ? field_hash_told(l) : ical_hash_value(l);
+	ICAL_EACH_CHILD(child, c)
+		sum += view_equal_nocase(child->name, name) ? ical_hash_component(child) : 0;
+	return sum;
+}
+
+static void rebase_name(struct rebasing *r, struct view name)
+{
+	uint64_t former;
+
+	if (!(field_class_of(name) & r->classes & ~(unsigned)FIELDS_PEOPLE) || r->done.n == REBASED_NAMES_MAX ||
+	    !ledger_raise(&r->done, ical_hash_nocase(name, 0), 1))
+		return;
+	former = hash_named(r->former, name);
+	if (hash_named(r->instance, name) == former && hash_named(r->master, name) != former)
+		replace(r->instance, 0, name, r->master, r->done.arena);
+}
+
+static struct ledger list_guests(const struct ical_component *c, struct arena *arena)
+{
+	struct ledger all = { arena };
+
+	ICAL_EACH_NAMED(l, c, "ATTENDEE")
+		(void)ledger_raise(&all, ical_who(ical_address(l)), 1);
+	return all;
+}
+
+static bool is_listed(const struct ledger *guests, const struct ical_line *attendee)
+{
+	return ledger_get(guests, ical_who(ical_address(attendee)));
+}
+
+static void rebase_guests(const struct rebasing *r, struct arena *arena)
+{
+	const struct ledger own = list_guests(r->instance, arena), former = list_guests(r->former, arena),
+			    present = list_guests(r->master, arena);
+
+	for (struct ical_line *l = r->instance->lines; l; l = l->next)
+		if (ical_is(l->name, "ATTENDEE") && is_listed(&former, l) && !is_listed(&present, l))
+			l->name = VIEW_NONE;
+	ical_remove_unnamed(r->instance);
+	ICAL_EACH_NAMED(l, r->master, "ATTENDEE")
+		if (!is_listed(&former, l) && !is_listed(&own, l))
+			(void)ical_add_line(r->instance, l, arena);
+}
+
+void fields_rebase(struct ical_component *instance, unsigned classes, const struct ical_component *former,
+		   const struct ical_component *master, struct arena *arena)
+{
+	struct rebasing r = { instance, classes, former, master, { arena } };
+	const struct ical_component *const both[] = { former, master };
+
+	for (size_t i = 0; i < 2; i++) {
+		ICAL_EACH_LINE(l, both[i])
+			rebase_name(&r, l->name);
+		ICAL_EACH_CHILD(child, both[i])
+			rebase_name(&r, child->name);
+	}
+	if (classes & FIELDS_PEOPLE)
+		rebase_guests(&r, arena);
 }

@@ -25,5 +25,8 @@ uint64_t field_hash_told(const struct ical_line *l);
 /* Replaces the fields of some classes by those of `from`, which may be NULL. */
 void fields_replace(struct ical_component *instance, unsigned classes, const struct ical_component *from,
 		    struct arena *arena);
+/* Gives an override the fields of its new master where it had those of its former one, and likewise the guests. */
+void fields_rebase(struct ical_component *instance, unsigned classes, const struct ical_component *former,
+		   const struct ical_component *master, struct arena *arena);
 
 #endif

@@ -1,7 +1,8 @@
 /* ical/series_merge.c - the rules F4 and F5 of docs/internals/merge.md (series_merge.h).
  *
  * The master merges field by field.  Each date has a *mark*, the stamp of the last edit that deleted, changed or
- * restored it, and is taken whole from the version with the newest mark.  Its personal fields have a mark of their own.
+ * restored it, and is taken from the version with the newest mark.  Its personal fields have a mark of their own. Where
+ * an override does not differ from its own master, it takes what the merged master has.
  */
 #include "ical/series_merge.h"
 
@@ -33,6 +34,20 @@ static uint64_t hash_state(const struct meeting_date *d, enum ledger_fact fact)
 	return meeting_is_plain(d) ? 0 : meeting_hash_date(d) + d->part->people + d->part->is_range;
 }
 
+/* True if the date differs from what it was, and not only by a change that the whole series has had. */
+static bool has_changed(const struct meeting_date *was, const struct meeting_date *is, enum ledger_fact fact)
+{
+	const uint64_t before = hash_state(was, fact), after = hash_state(is, fact);
+
+	if (before == after || before <= DATE_DELETED || after <= DATE_DELETED)
+		return before != after;
+	if (fact == FACT_DATE_PERSONAL)
+		return was->part->extra - was->parent->extra != is->part->extra - is->parent->extra;
+	return !meeting_same_span(was->span, is->span) ||
+	       was->part->told - was->parent->told != is->part->told - is->parent->told ||
+	       was->part->people - was->parent->people != is->part->people - is->parent->people;
+}
+
 /* An exception that has had no mark yet is as old as its field. */
 static uint64_t mark_of(const struct version *v, const struct meeting_date *d, enum ledger_fact fact)
 {
@@ -60,7 +75,7 @@ static void note_dates(const struct version *before, const struct meeting *was, 
 	for (const struct meeting_date *d = was->series + 1; d < was->end; d++)
 		(void)ledger_raise(marks, ledger_key(fact, d->id), mark_of(before, d, fact));
 	for (const struct meeting_date *d = is->series + 1; d < is->end; d++)
-		if (d->parent && hash_state(d, fact) != hash_state(meeting_find(was, d->id), fact))
+		if (d->parent && has_changed(meeting_find(was, d->id), d, fact))
 			(void)ledger_raise(marks, ledger_key(fact, d->id), stamp);
 }
 
@@ -166,9 +181,8 @@ static void offer(struct series_merging *s, struct choice *best, struct choice c
 
 	*best = wins ? c : *best;
 	if (fact == FACT_DATE && loser.date && !(loser.is_carried && best->is_followed) &&
-	    hash_state(loser.date, fact) > DATE_DELETED &&
-	    hash_state(loser.date, fact) != hash_state(best->date, fact) && loser.mark != best->mark &&
-	    !version_map_get(&s->versions[best->version].seen, loser.mark))
+	    hash_state(loser.date, fact) > DATE_DELETED && has_changed(loser.date, best->date, fact) &&
+	    loser.mark != best->mark && !version_map_get(&s->versions[best->version].seen, loser.mark))
 		note_loss(s, loser.version, loser.date);
 }
 
@@ -225,6 +239,8 @@ static void take_override(struct meeting *m, struct meeting_date *d, const struc
 			fields_replace(c, FIELDS_TIME, regular, m->arena);
 		}
 	}
+	fields_rebase(c, FIELDS_PEOPLE | FIELDS_TOLD | FIELDS_UNTOLD | FIELDS_PERSONAL, from->parent->c, d->parent->c,
+		      m->arena);
 	meeting_set_override(m, d, c, is_moved ? from->span : d->span);
 }
 
@@ -244,10 +260,12 @@ static void take_dates(struct series_merging *s)
 		if (hash)
 			take_override(m, d, state);
 		if (hash_state(own, FACT_DATE_PERSONAL)) {
+			const unsigned classes = FIELDS_PERSONAL | (hash ? 0 : FIELDS_UNTOLD);
+
 			meeting_single_out(m, d);
-			fields_replace(d->part->c, FIELDS_PERSONAL | (hash ? 0 : FIELDS_UNTOLD), own->part->c,
-				       m->arena);
-		} else if (hash && !hash_state(state, FACT_DATE_PERSONAL)) {
+			fields_replace(d->part->c, classes, own->part->c, m->arena);
+			fields_rebase(d->part->c, classes, own->parent->c, d->parent->c, m->arena);
+		} else if (hash) {
 			fields_replace(d->part->c, FIELDS_PERSONAL, d->parent->c, m->arena);
 		}
 	}
