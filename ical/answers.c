@@ -312,6 +312,11 @@ bool answers_has_own(const struct answers *a, uint64_t who, const struct meeting
 	return find_own_entry(a, who, d) != 0;
 }
 
+int64_t answers_own_time(const struct answers *a, uint64_t who, const struct meeting_date *d)
+{
+	return (int64_t)(find_own_entry(a, who, d) >> TIME_SHIFT);
+}
+
 /* (A3) */
 static uint64_t find_entry(const struct answers *a, uint64_t who, const struct meeting_date *d)
 {
@@ -415,11 +420,15 @@ static void write_deletions(struct answers *a)
 		meeting_drop_series(m);
 }
 
+/* A text needs an instance, so the last ones stay, as declined, unless the master does. */
 static bool has_deletions(const struct answers *a)
 {
+	const struct meeting_date *series = a->m->series;
+	const bool keeps_master = !series->is_gone && answers_get(a, WHO_SELF, series) != PARTSTAT_DELETED;
+
 	MEETING_EACH(d, a->m)
 	if (answers_get(a, WHO_SELF, d) == PARTSTAT_DELETED)
-		return a->m->recurs && !answers_are_all_deleted(a);
+		return a->m->recurs && (keeps_master || !answers_are_all_deleted(a));
 	return false;
 }
 

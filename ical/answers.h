@@ -72,6 +72,8 @@ void answers_put(struct answers *a, uint64_t who, const struct meeting_date *d, 
 void answers_put_reach(struct answers *a, uint64_t who, struct ical_span series, int64_t time, int64_t last);
 /* True if the date has an answer of its own that counts. */
 bool answers_has_own(const struct answers *a, uint64_t who, const struct meeting_date *d);
+/* Returns when that was given; 0 if there is none, or nobody knows. */
+int64_t answers_own_time(const struct answers *a, uint64_t who, const struct meeting_date *d);
 /* Records an answer that comes right after the known ones, so that any later reply replaces it. */
 void answers_impose(struct answers *a, uint64_t who, const struct meeting_date *d, enum partstat answer);
 /* Imposes the guest's answers in the text, where the ledger says otherwise: after an import, for example. */

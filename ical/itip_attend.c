@@ -19,7 +19,7 @@ struct attending {
 	bool has_answered_series;
 };
 
-/* Clients raise the SEQUENCE of their copy, which says nothing about the organizer's. */
+/* A refresh changes a copy without mail, so the ledger knows best what another node has sent. */
 static uint32_t answered_sequence(const struct attending *s, const struct meeting_date *d)
 {
 	const uint64_t heard =
@@ -39,7 +39,7 @@ static int64_t last_date(const struct meeting *m)
 }
 
 static void add_to_reply(struct attending *s, const struct meeting *m, const struct meeting_date *d,
-			 enum partstat answer)
+			 enum partstat answer, int64_t time)
 {
 	struct itip_outcome *outcome = &s->change->outcome;
 	const struct ical_component *instance = meeting_instance_of(m, d);
@@ -47,6 +47,8 @@ static void add_to_reply(struct attending *s, const struct meeting *m, const str
 	struct ical_component *c = ical_create(instance->name, m->arena);
 	struct itip_message *reply = outcome->messages;
 
+	if (s->change->is_silent || !itip_is_ours_to_tell(s->organizer))
+		return;
 	if (!reply) {
 		reply = itip_add_message(outcome, ITIP_REPLY, ical_address(own), m->arena);
 		reply->to[reply->n_to++] = ical_unescape_address(ical_address(s->organizer), m->arena);
@@ -58,7 +60,7 @@ static void add_to_reply(struct attending *s, const struct meeting *m, const str
 	ical_set_param(ical_add_line(c, own, m->arena), "PARTSTAT", partstat_name(answer), m->arena);
 	if (s->change->comment.len > 0 && answer == PARTSTAT_DECLINED)
 		(void)ical_add(c, "COMMENT", ical_escape(s->change->comment, m->arena), m->arena);
-	itip_add_instance(reply, c, rank_of(answered_sequence(s, d), s->time), m->arena);
+	itip_add_instance(reply, c, rank_of(answered_sequence(s, d), time), m->arena);
 	if (d == m->series)
 		(void)ical_add(c, LAST_DATE_NAME, ical_utc_write(last_date(m), m->arena), m->arena);
 }
@@ -76,8 +78,7 @@ static void give_answer(struct attending *s, struct answers *in, const struct me
 	if (d == in->m->series)
 		answers_put_reach(in, WHO_SELF, d->span, s->time, last_date(in->m));
 	(void)ledger_raise(in->ledger, ledger_key(FACT_SENT, 0), rank_of(0, s->time));
-	if (!s->change->is_silent && itip_is_ours_to_tell(s->organizer))
-		add_to_reply(s, in->m, d, answer);
+	add_to_reply(s, in->m, d, answer, s->time);
 }
 
 /* Answers. --------------------------------------------------------------------------------------------------------- */
@@ -106,23 +107,28 @@ static bool find_answer(const struct attending *s, const struct meeting_date *d,
 	return stands_alone || !is_stored ? !(s->change->is_stale && !is_stored) : *out != stored;
 }
 
-/* Other servers do not take an answer for the series to cover its overrides, so the reply names those. */
+/* Other servers do not take an answer for the series to cover its overrides, so the reply names those.  An answer that
+ * is only repeated keeps its time, and does not replace one that was given at another node. */
 static void take_answer(struct attending *s, const struct meeting_date *d)
 {
 	const bool stands_alone = meeting_has_instance(d) && (!meeting_is_plain(d) || s->change->party.is_room);
+	const bool is_named = s->has_answered_series && (stands_alone || answers_has_own(s->after, WHO_SELF, d));
 	const enum partstat known = answers_get(s->after, WHO_SELF, d);
+	const int64_t own_time = answers_own_time(s->after, WHO_SELF, d);
 	enum partstat said;
+	bool is_news;
 
 	if (!find_answer(s, d, stands_alone, &said))
 		said = known;
-	if (said == PARTSTAT_DELETED)
-		return;
-	if (said == known && !(itip_is_forced(s->organizer) && meeting_has_instance(d)) &&
-	    !(s->has_answered_series && (stands_alone || answers_has_own(s->after, WHO_SELF, d))))
+	is_news = said != known || (itip_is_forced(s->organizer) && meeting_has_instance(d));
+	if (said == PARTSTAT_DELETED || !(is_news || is_named))
 		return;
 	s->change->outcome.is_accepted |= is_yes(said) && !is_yes(known);
 	s->has_answered_series |= d == s->after->m->series;
-	give_answer(s, s->after, d, said);
+	if (is_news || own_time == 0 || answers_get(s->after, WHO_SELF, s->after->m->series) == PARTSTAT_DECLINED)
+		give_answer(s, s->after, d, said);
+	else
+		add_to_reply(s, s->after->m, d, said, own_time);
 }
 
 static bool is_attended(const struct meeting *m, const struct meeting_date *d)
@@ -199,6 +205,23 @@ static void delete_meeting(struct attending *s)
 
 /* The change. ------------------------------------------------------------------------------------------------------ */
 
+/* The Outlook add-in raises SEQUENCE whenever a guest saves, and the organizer knows no such version. */
+static bool keep_sequences(const struct attending *s)
+{
+	bool has_changed = false;
+
+	MEETING_EACH(d, s->after->m)
+	{
+		const struct meeting_date *was = meeting_find_kept(s->before->m, d->id);
+
+		if (was && meeting_has_instance(d) && ical_sequence(d->part->c) != ical_sequence(was->part->c)) {
+			ical_set_sequence(d->part->c, ical_sequence(was->part->c), s->after->m->arena);
+			has_changed = true;
+		}
+	}
+	return has_changed;
+}
+
 static void change_copy(struct attending *s)
 {
 	struct itip_change *c = s->change;
@@ -213,6 +236,7 @@ static void change_copy(struct attending *s)
 		answers_reschedule(s->after, s->before, answered_sequence(s, meeting_next(after, after->series)));
 	answers_register(s->after);
 	c->outcome.is_minor = !is_rewritten(s, &has_new_dates);
+	c->outcome.is_edited |= c->outcome.is_minor && keep_sequences(s);
 	take_answers(s);
 	if (!has_new_dates)
 		take_deleted_dates(s);

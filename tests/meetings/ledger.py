@@ -27,7 +27,7 @@ class Register:
 
     def __init__(self, default):
         self.default = default
-        self.is_own = False  # the date was answered by itself, and not only with its series
+        self.own = None  # the last answer to the date by itself, and not with its series
         self.was_withdrawn = False
         self.settle({default})
 
@@ -104,16 +104,18 @@ class Meeting:
         self.answering.add(who)
         for span in spans:
             self.answers[who, span].say(side, answer)
-            self.answers[who, span].is_own = True
+            self.answers[who, span].own = answer
 
     def answer_series(self, who, side, answer, spans):
-        """A date's own answer stays if it is the outsider's.  A colleague's may be replaced."""
+        """The outsider's own answer to a date holds, unless he has declined the series since.  A colleague's may be replaced."""
         self.answering.add(who)
         for register in (self.answers[who, span] for span in spans):
-            if not register.is_own:
+            if not register.own or (who == GIL and answer == "DECLINED"):
                 register.say(side, answer)
-            elif who != GIL or register.was_withdrawn:
+            elif who != GIL:
                 register.may_say(side, answer)
+            else:
+                register.say(side, register.own, *[answer] * register.was_withdrawn)
         if who == GIL:
             self.series_replies.add(answer)
 
