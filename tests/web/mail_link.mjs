@@ -2,6 +2,31 @@
 import { browse, facts, login, same } from './browser.mjs';
 import { choose, row } from './mail.mjs';
 
+/* Has the page ask who is logged in, and holds the response back until window.release() is called. */
+function holdPoll(page) {
+  return page.evaluate(
+    () =>
+      new Promise((isHeld) => {
+        const send = window.fetch;
+
+        window.fetch = async (url, options) => {
+          if (!`${url}`.endsWith('/api/me')) return send(url, options);
+          window.fetch = send;
+          const response = await send(url, options);
+          const answer = await response.json();
+
+          response.json = () =>
+            new Promise((resolve) => {
+              window.release = () => resolve(answer);
+              isHeld();
+            });
+          return response;
+        };
+        dispatchEvent(new Event('online'));
+      }),
+  );
+}
+
 await browse(async (page) => {
   await row(page, 'hello').click();
   await page.getByRole('heading', { name: 'hello' }).waitFor();
@@ -13,8 +38,14 @@ await browse(async (page) => {
       window.seen = `${window.seen ?? ''}${document.querySelector('main')?.textContent ?? ''}`;
     }).observe(document.body, { childList: true, subtree: true });
   });
+  await holdPoll(page);
   await choose(page, 'Account menu', 'Log out');
-  await page.getByLabel('Email address').waitFor();
+  await page.getByLabel('Email address').fill(facts.other);
+  await page.evaluate(() => {
+    window.release();
+    return new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+  });
+  same(await page.getByLabel('Email address').inputValue(), facts.other, 'the address after a late response');
   await page.evaluate(() => {
     window.seen = '';
   });

@@ -151,10 +151,12 @@ export async function logout(): Promise<void> {
   me.set(null);
 }
 
+/* A response that a logout has overtaken must not bring the user's pages back. */
 export async function refreshMe(): Promise<void> {
+  const user = me.get()?.user;
   const now = await post<Me>('me', {});
 
-  if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
+  if (me.get()?.user === user && JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
 }
 
 function followNetwork(): void {

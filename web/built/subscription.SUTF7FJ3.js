@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.NSC7D5IP.js";import"./chunk.ZQM5AEMS.js";import"./chunk.H452XQCO.js";import"./chunk.4V27QDAR.js";import"./chunk.HPA3MIQY.js";import"./chunk.4KLMDKWC.js";import"./chunk.TI6OZFRV.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

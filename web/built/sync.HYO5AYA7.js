@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.XK56EKKA.js";import"./chunk.7HAGI2CL.js";import"./chunk.J6FWHBJ6.js";import"./chunk.GM6CHE6L.js";import"./chunk.SOQUFMSK.js";import"./chunk.H452XQCO.js";import"./chunk.4V27QDAR.js";import"./chunk.HPA3MIQY.js";import"./chunk.4KLMDKWC.js";import"./chunk.TI6OZFRV.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
