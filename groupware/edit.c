@@ -158,8 +158,7 @@ static enum fail add_event(struct editing *t, struct resource_edit *e, struct sc
 	if (e->arrival) {
 		change->heard = e->arrival->heard;
 		change->is_minor = e->arrival->outcome.is_minor;
-		if (e->arrival->outcome.needs_refresh)
-			refresh_note_due(t->collection->account, e->after->root, change->stamp, t->op);
+		refresh_note_due(t->collection->account, e->after->root, &e->arrival->outcome, change->stamp, t->op);
 	} else {
 		f = schedule_change(t->collection, change, t->op, &t->arena, why);
 	}

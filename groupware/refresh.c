@@ -15,6 +15,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/json_make.h"
 #include "mailbox/seal/seal_keys.h"
+#include "mailbox/table.h"
 #include "mailbox/users/released.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/users/shared_mailbox.h"
@@ -46,13 +47,17 @@ static bool has_colleague(struct groupware_account *a, const struct ical_compone
 	return false;
 }
 
-void refresh_note_due(struct groupware_account *a, const struct ical_component *meeting, uint64_t stamp, struct op *op)
+/* The first line creates the table, by which the node knows to look after the account's meetings. */
+void refresh_note_due(struct groupware_account *a, const struct ical_component *meeting,
+		      const struct itip_outcome *outcome, uint64_t stamp, struct op *op)
 {
+	const bool is_first = outcome->messages && !home_table_id(a->home, MEETINGS_TABLE, &(struct oid){ 0 });
 	const struct view uid = view_trim(ical_value(ical_next_instance(meeting->children), "UID"));
 	struct record *due = NULL;
 	char edit[96];
 
-	if (has_colleague(a, meeting) && due_read(a, &due, NULL) == FAIL_NONE && due_has_room(due)) {
+	if ((is_first || (outcome->needs_refresh && has_colleague(a, meeting))) &&
+	    due_read(a, &due, NULL) == FAIL_NONE && due_has_room(due)) {
 		(void)snprintf(edit, sizeof(edit), "+" PREFIX "%012llx %lld %llx\n",
 			       (unsigned long long)stored_hash_name(uid), (long long)version_stamp_time(stamp),
 			       (unsigned long long)stamp);
@@ -129,6 +134,7 @@ struct refreshing {
 	size_t n_lines;
 	struct buf removals, additions;
 	struct arena arena;
+	size_t *n_copies;
 };
 
 /* Returns the line for which the user is refreshed; or NULL. */
@@ -154,6 +160,7 @@ static void refresh_guest(struct refreshing *r, struct view from, struct view ad
 	l = user.len > 0 && !directory_is_room(a->directory, user) ? find_line(r, user) : NULL;
 	if (!l || !directory_is_address_of(a->directory, address, user))
 		return;
+	++*r->n_copies;
 	result = account_is_served(a->host->store, a->directory, identity_id(a->host->identity), user)
 			 ? refresh_here(a->host, user, from, text)
 			 : refresh_at_holder(a->host, user, from, text);
@@ -215,9 +222,10 @@ static bool changes_nothing(const struct refreshing *r)
 	return r->lines->key.len > KEY_LEN && r->removals.len == r->additions.len;
 }
 
-static enum fail refresh_all(struct groupware_account *a, const struct record *due, struct failure *why)
+static enum fail refresh_all(struct groupware_account *a, const struct record *due, size_t *n_copies,
+			     struct failure *why)
 {
-	struct refreshing r = { a, due->lines + 1 };
+	struct refreshing r = { a, due->lines + 1, .n_copies = n_copies };
 	const struct record_line *const end = due->lines + due->n;
 	enum fail f = FAIL_NONE;
 
@@ -245,7 +253,7 @@ static enum fail refresh_all(struct groupware_account *a, const struct record *d
 	return f;
 }
 
-enum fail refresh_run(struct node_host *host, struct view user, struct failure *why)
+enum fail refresh_run(struct node_host *host, struct view user, size_t *n_copies, struct failure *why)
 {
 	struct groupware_access access = { .owner = user, .keys = host->find_keys(host, user) };
 	struct groupware_account *a = NULL;
@@ -255,7 +263,7 @@ enum fail refresh_run(struct node_host *host, struct view user, struct failure *
 	if (f == FAIL_NONE)
 		f = due_read(a, &due, why);
 	if (due)
-		f = refresh_all(a, due, why);
+		f = refresh_all(a, due, n_copies, why);
 	record_unref(&due);
 	groupware_close(&a);
 	seal_keys_unref(&access.keys);

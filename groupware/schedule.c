@@ -262,8 +262,7 @@ static enum fail carry_out(struct collection *c, struct schedule_change *change,
 		return f;
 	if (!change->after)
 		return memory_add_removal(c, change->before, change->stamp, change->heard, op, arena, why);
-	if (plan->outcome.needs_refresh)
-		refresh_note_due(c->account, plan->after, change->stamp, op);
+	refresh_note_due(c->account, plan->after, &plan->outcome, change->stamp, op);
 	change->is_minor = is_minor(plan, arena);
 	change->is_edited = plan->outcome.is_edited || mail.unsent.len > 0;
 	if (!change->is_edited)
@@ -323,8 +322,7 @@ enum fail schedule_merge(struct collection *c, struct itip_merging *m, struct op
 			arena_str(arena, c->name), "why", arena_str(arena, view_trim(view_cut(&mail.unsent, '\r'))),
 			NULL);
 	}
-	if (m->outcome.needs_refresh)
-		refresh_note_due(c->account, m->merge.result.resource.root, mail.stamp, op);
+	refresh_note_due(c->account, m->merge.result.resource.root, &m->outcome, mail.stamp, op);
 	return f;
 }
 

@@ -58,9 +58,13 @@ struct answers answers_of(struct ledger *ledger, struct meeting *m)
 	return a;
 }
 
+/* A date is known by its time alone: a moved date gets another id when its series moves, and keeps its answers. */
 static uint64_t key_of(uint64_t who, int64_t id, struct ical_span span)
 {
-	return ical_hash_numbers((uint64_t)id, (uint64_t)span.from, (uint64_t)span.to, who) >> 1; /* unlike any fact */
+	const int64_t kind = id > MEETING_SERIES ? 0 : id;
+
+	return ical_hash_numbers((uint64_t)kind, (uint64_t)span.from, (uint64_t)span.to, who) >>
+	       1; /* unlike any fact */
 }
 
 /* Times. ----------------------------------------------------------------------------------------------------------- */
@@ -160,16 +164,33 @@ static bool is_series_new(const struct answers *a, const struct meeting *before,
 		ical_hash_lines(a->m->series->part->c, "RRULE") != ical_hash_lines(before->series->part->c, "RRULE"));
 }
 
+/* Returns the date of `before` that had the time of `d`; or NULL. */
+static const struct meeting_date *find_same_time(const struct meeting *before, const struct meeting_date *d)
+{
+	const struct meeting_date *was = meeting_find_kept(before, d->id);
+
+	if (was && meeting_same_span(was->span, d->span))
+		return was;
+	if (!has_own_time(d))
+		return NULL;
+	MEETING_EACH_DATE(moved, before)
+	if (has_own_time(moved) && meeting_same_span(moved->span, d->span))
+		return moved;
+	return NULL;
+}
+
 static uint32_t carry_since(const struct answers *a, const struct answers *before, const struct meeting_date *d,
 			    uint32_t sequence)
 {
-	const struct meeting_date *was = meeting_find_kept(before->m, d->id);
+	const struct meeting_date *was = find_same_time(before->m, d);
 
-	if (was && meeting_same_span(was->span, d->span))
+	if (was)
 		return answers_since(before, was);
 	if (is_deleted(a, d))
 		return answers_since(a, d);
-	return !was && d->id > before->m->horizon && !has_own_time(d) ? answers_since(before, d) : sequence;
+	return d->id > before->m->horizon && !has_own_time(d) && !meeting_find_kept(before->m, d->id)
+		       ? answers_since(before, d)
+		       : sequence;
 }
 
 void answers_reschedule(struct answers *a, const struct answers *before, uint32_t sequence)

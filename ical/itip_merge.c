@@ -150,18 +150,50 @@ static void take_newer_overrides(struct meeting_merge *s, size_t base, struct ic
 	}
 }
 
+/* Returns the version with the newest request for the series; of equals, the one that its owner has shortened least. */
+static size_t find_base(const struct meeting_merge *s)
+{
+	size_t base = 0;
+
+	for (size_t i = 1; i < s->merging->n; i++) {
+		const uint64_t rank = rank_in(s, i, MEETING_SERIES), best = rank_in(s, base, MEETING_SERIES);
+
+		if (rank > best ||
+		    (rank == best && s->sides[i].end - s->sides[i].series > s->sides[base].end - s->sides[base].series))
+			base = i;
+	}
+	return base;
+}
+
+/* Undoes the owner's own deletions, since the united ledger says which of them hold. */
+static void restore_dates(const struct meeting_merge *s, struct meeting *result)
+{
+	const uint64_t newest = rank_in(s, find_base(s), MEETING_SERIES);
+
+	for (size_t i = 0; i < s->merging->n; i++)
+		MEETING_EACH_DATE(kept, &s->sides[i])
+		{
+			struct meeting_date *d = meeting_find(result, kept->id);
+
+			if (rank_in(s, i, MEETING_SERIES) != newest || !d || d->exdate.len == 0 ||
+			    kept->part->is_cancelled)
+				continue;
+			meeting_include(result, d);
+			if (meeting_has_instance(kept))
+				meeting_set_override(result, d, ical_copy(kept->part->c, s->frame.arena), kept->span);
+		}
+}
+
 /* Returns the organizer's fields of the newest requests; NULL if no version has had one. */
 static struct ical_component *newest_requests(struct meeting_merge *s)
 {
 	struct ical_component *next = ical_create_calendar(s->frame.arena);
+	const size_t base = find_base(s);
 	bool has_any = false;
-	size_t base = 0;
 
-	for (size_t i = 0; i < s->merging->n; i++) {
-		base = rank_in(s, i, MEETING_SERIES) > rank_in(s, base, MEETING_SERIES) ? i : base;
+	for (size_t i = 0; i < s->merging->n; i++)
 		for (const struct meeting_date *d = s->sides[i].series; d < s->sides[i].end; d++)
 			has_any |= rank_in(s, i, d->id) > 0;
-	}
 	if (!has_any)
 		return NULL;
 	if (s->sides[base].series->part)
@@ -186,6 +218,7 @@ static enum fail merge_invitations(struct meeting_merge *s, struct meeting *resu
 	if (f != FAIL_NONE)
 		return f;
 	if (requests) { /* what has lost was the organizer's, and is out of date */
+		restore_dates(s, result);
 		invitation_take_personal(result, &fields);
 		memset(m->merge.losses, 0, m->n * sizeof(m->merge.losses[0]));
 	}

@@ -15,7 +15,7 @@
 #define RETRY_MIN_MS 1000
 #define RETRY_MAX_MS 30000
 #define IDLE_MS      (24 * 3600 * 1000)
-#define PAUSE_FACTOR 10 /* a large meeting's refreshes take a tenth of the time at most */
+#define PAUSE_MS     50 /* after a refresh, for each copy: a burst of answers to a large meeting causes few */
 
 /* What is remembered of an account between visits.  Times are steady. */
 struct meetings_state {
@@ -67,19 +67,16 @@ static enum fail note_state(struct node *n, struct view user, struct meetings_st
 static enum fail do_work(struct node *n, struct view user, struct meetings_state *s, bool is_server,
 			 struct failure *why)
 {
-	const int64_t began_ms = n->clock->steady_ms(n->clock);
 	enum fail f = s->is_unsettled ? due_settle(n->host, user, why) : FAIL_NONE;
-	int64_t now_ms;
+	size_t n_copies = 0;
 
 	s->is_unsettled = false;
 	if (f == FAIL_NONE && !oid_is_none(&s->due))
 		f = waiting_apply(n->host, user, why);
 	if (f == FAIL_NONE && !oid_is_none(&s->due) && is_server)
-		f = refresh_run(n->host, user, why);
-	now_ms = n->clock->steady_ms(n->clock);
-	s->paused_until_ms =
-		now_ms +
-		(PAUSE_FACTOR * (now_ms - began_ms) < RETRY_MAX_MS ? PAUSE_FACTOR * (now_ms - began_ms) : RETRY_MAX_MS);
+		f = refresh_run(n->host, user, &n_copies, why);
+	s->paused_until_ms = n->clock->steady_ms(n->clock) +
+			     (n_copies < RETRY_MAX_MS / PAUSE_MS ? (int64_t)n_copies * PAUSE_MS : RETRY_MAX_MS);
 	s->turn_ms = oid_is_none(&s->due) ? WATCH_NEVER : s->paused_until_ms + s->retry_ms;
 	s->retry_ms = 2 * s->retry_ms < RETRY_MAX_MS ? 2 * s->retry_ms : RETRY_MAX_MS;
 	return f;

@@ -21,7 +21,7 @@ def await_next_second():
     until("the next second begins", lambda: time.time() >= now + 1)
 
 
-class Scheduling(PlacementCase):
+class Pairs(PlacementCase):
     names = ("north", "south")
     make_member = functools.partial(Sender, listeners=("https",))
 
@@ -53,20 +53,48 @@ class Scheduling(PlacementCase):
         until("the nodes are in step", lambda: shared_refs(self.north) == shared_refs(self.south))
         await_queues(self.north, self.south)
 
-    def diverge(self):
-        """Returns an organizer and a colleague.  Both nodes have a moved and a relocated version, and have not merged them."""
-        organizer, colleague = self.pair(), self.pair()
+    def diverge(self, organizer, colleague):
+        """Leaves the nodes apart, one with a moved version and one with a relocated one."""
         organizer[0].add(meeting("both", organizer[0].address, colleague[0].address, EVE, location="Attic"))
         self.rest()
         self.partition()
         organizer[0].move("both", 2, 14)
         organizer[1].change("both", "Attic", "Cellar")
         await_queues(self.north, self.south)
+        self.relay.mails.clear()
+
+    def assert_all_have_both(self, organizer, colleague):
+        until("the merged update is sent", lambda: self.relay.mails)
+        self.rest()
+        texts = [calendar_part(self.relay.mails[0][2]), *(each.text("both") for each in (*organizer, *colleague))]
+        self.assertEqual({tuple(value(text, name) for name in ("DTSTART", "LOCATION", "SEQUENCE")) for text in texts},
+                         {(at(2, 14), "Cellar", "2")})
+        self.rest()
+        self.assertEqual(colleague[0].subjects("both"), ["Invitation: both", *3 * ["Updated invitation: both"]])
+
+
+class WriterAway(Pairs):
+    """The node that would merge by itself is down, so the others merge when they are read."""
+
+    names = ("west", "north", "south")
+    holder_count = 3
+
+    def test_nodes_that_merge_while_apart_write_the_same_mail(self):
+        organizer, colleague = self.pair(), self.pair()
+        self.west.stop()
+        self.diverge(organizer, colleague)
         self.cluster.heal_now(self.north, self.south)
         self.rest()
-        self.relay.mails.clear()
-        return organizer, colleague
+        self.cluster.cut(self.north, self.south)
+        for each in organizer:
+            each.etags(each.calendar)
+        await_queues(self.north, self.south)
+        self.cluster.heal_now(self.north, self.south)
+        self.assert_all_have_both(organizer, colleague)
+        self.assertEqual(list(self.relay.copies().values()), [2])
 
+
+class Scheduling(Pairs):
     def test_answers_at_both_nodes_at_once_raise_no_alarm_of_a_rollback(self):
         organizer = self.pair()[0]
         guests = [self.pair()[number % 2] for number in range(12)]
@@ -80,26 +108,19 @@ class Scheduling(PlacementCase):
         for node in (self.north, self.south):
             self.assertNotRegex(node.log(), "mail-retained|message-(retained|returned|dropped)")
 
-    def assert_all_have_both(self, organizer, colleague):
-        self.rest()
-        texts = [calendar_part(self.relay.mails[0][2]), *(each.text("both") for each in (*organizer, *colleague))]
-        self.assertEqual({tuple(value(text, name) for name in ("DTSTART", "LOCATION", "SEQUENCE")) for text in texts},
-                         {(at(2, 14), "Cellar", "2")})
-        self.rest()
-        self.assertEqual(colleague[0].subjects("both"), ["Invitation: both", *3 * ["Updated invitation: both"]])
-
     def test_a_meeting_moved_here_and_relocated_there_reaches_all_once_with_both_changes(self):
-        organizer, colleague = self.diverge()
+        self.diverge(organizer := self.pair(), colleague := self.pair())
+        self.cluster.heal_now(self.north, self.south)
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda each: each.etags(each.calendar), organizer))
         self.assert_all_have_both(organizer, colleague)
         self.assertEqual(len(self.relay.mails), 1)
 
-    def test_the_merged_update_survives_kill_9(self):
-        organizer, colleague = self.diverge()
+    def test_the_merged_update_is_sent_unasked_and_survives_kill_9(self):
+        self.diverge(organizer := self.pair(), colleague := self.pair())
         halt = Halt("250 2.1.0 ok")
         self.relay.answers["MAIL"].append(halt)
-        organizer[0].etags(organizer[0].calendar)
+        self.cluster.heal_now(self.north, self.south)
         until("the update is on its way", halt.came.is_set)
         for member in self.cluster.members:
             member.kill()
@@ -108,16 +129,6 @@ class Scheduling(PlacementCase):
             member.start()
         self.assert_all_have_both(organizer, colleague)
         self.assertEqual(len(self.relay.mails), 1)
-
-    def test_nodes_that_merge_while_apart_write_the_same_mail(self):
-        organizer, colleague = self.diverge()
-        self.cluster.cut(self.north, self.south)
-        for each in organizer:
-            each.etags(each.calendar)
-        await_queues(self.north, self.south)
-        self.cluster.heal_now(self.north, self.south)
-        self.assert_all_have_both(organizer, colleague)
-        self.assertEqual(list(self.relay.copies().values()), [2])
 
     def test_an_attendee_who_is_removed_while_the_meeting_is_moved_ends_with_a_cancellation(self):
         organizer, guest = self.pair(), self.pair()

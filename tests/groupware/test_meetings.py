@@ -1,0 +1,237 @@
+"""The rules of docs/internals/scheduling.md, as users meet them.  tests/meetings/ tries their combinations."""
+
+import contextlib
+import functools
+import re
+import unittest
+
+from case import ADA
+from nodes import Cluster, until
+from support import invitations
+from support.dav import NAMESPACES, event
+from support.meetings import Person, answered, answers, at, attendee, await_queues, meeting, value, with_method
+from support.placement import PlacementCase, copy_names
+from support.plaintext import inflated, node_files
+from support.sealing import seal
+from support.sending_node import Sender
+
+AGENT = "agent@example.net"
+
+
+def standing(person, text):
+    answer = person.request("POST", person.calendar, text, query="invitation").expect(200)
+    return [each.findtext("P:state", None, NAMESPACES) for each in answer.xml()]
+
+
+def apply(person, text):
+    return person.request("POST", person.calendar, text, query="apply").status
+
+
+def await_answers(person, uid, address, *wanted):
+    until(lambda: f"{person.address} sees {wanted} of {address}: {person.text(uid)}",
+          lambda: answers(person.text(uid) or "", address) == list(wanted))
+
+
+class OneNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Cluster("north", make=functools.partial(Sender, listeners=("https",))))
+        (cls.node,) = cls.cluster.members
+
+    def people(self, *names):
+        return [Person(self.node, self.cluster.add_user(f"{name}@example.org")) for name in names]
+
+    def invite(self, host, uid, *guests, **more):
+        host.add(meeting(uid, host.address, *(getattr(each, "address", each) for each in guests), **more))
+        await_queues(self.node)
+
+    def test_a_phone_that_has_not_seen_an_answer_keeps_it_and_its_own_edit(self):
+        host, first, second = self.people("phone", "first", "second")
+        self.invite(host, "tag", first, second, location="Attic")
+        stale = [(*each.find("tag"), each.get(each.find("tag")[0]).headers["Schedule-Tag"]) for each in (host, second)]
+        first.answer("tag", "DECLINED")
+        await_answers(second, "tag", first.address, "DECLINED")
+        path, text, tag = stale[1]
+        second.put(path, answered(text, second.address, "ACCEPTED"), {"If-Schedule-Tag-Match": tag})
+        await_answers(host, "tag", second.address, "ACCEPTED")
+        path, text, tag = stale[0]
+        host.put(path, text.replace("Attic", "Roof"), {"If-Schedule-Tag-Match": tag})
+        await_queues(self.node)
+        for text in host.text("tag"), second.text("tag"):
+            self.assertEqual((value(text, "LOCATION"), answers(text, first.address), answers(text, second.address)),
+                             ("Roof", ["DECLINED"], ["ACCEPTED"]))
+        host.put(path, text, {"If-Schedule-Tag-Match": tag}, check=False).expect(412)
+        self.assertEqual(second.subjects("tag"), ["Invitation: tag", "Updated invitation: tag"])
+
+    def test_the_members_of_a_group_answer_and_one_who_is_named_stays(self):
+        host, stays, goes = self.people("lead", "stays", "goes")
+        self.node.cli("alias", "set", "team@example.org", "--members", f"{stays.address},{goes.address},{host.address}")
+        self.invite(host, "team", "team@example.org")
+        stays.answer("team", "ACCEPTED")
+        await_answers(goes, "team", stays.address, "ACCEPTED")
+        self.invite(host, "team", stays)
+        self.assertEqual([value(each.text("team"), "STATUS") for each in (stays, goes)], [None, "CANCELLED"])
+        self.assertEqual((answers(host.text("team"), stays.address), stays.subjects("team")), (["ACCEPTED"], ["Invitation: team"]))
+
+    def test_an_assistant_may_name_the_owner_as_a_guest(self):
+        boss, assistant, guest = self.people("boss", "assistant", "visitor")
+        self.node.cli("share", "add", boss.address, "/calendars/default", assistant.address, "--rights", "lrswite")
+        shared = until("it is shared", lambda: next((path for path in assistant.collections() if "boss" in path), None))
+        assistant.add(meeting("review", assistant.address, boss.address, guest.address), shared)
+        await_queues(self.node)
+        text = guest.text("review")
+        self.assertEqual((value(text, "ORGANIZER"), answers(text, boss.address)), (f"mailto:{boss.address}", ["ACCEPTED"]))
+
+    def test_a_successor_is_told_of_a_leavers_meetings_and_cancels_them(self):
+        leaver, successor, guest = self.people("leaver", "successor", "remains")
+        self.invite(leaver, "weekly", guest, rrule="FREQ=WEEKLY")
+        leaver.add(event("own", dtstart=at(2, 9), dtend=at(2, 10)))
+        said = self.node.cli("user", "leave", leaver.address, "--old-mail", successor.address).stdout
+        self.assertIn(f"organizes 1 coming meeting, which {successor.address} can change or cancel", said)
+        successor.delete(f"{successor.calendars}{leaver.address},default/weekly.ics")
+        await_queues(self.node)
+        self.assertEqual(value(guest.text("weekly"), "STATUS"), "CANCELLED")
+
+    def test_a_deleted_invitation_comes_back_only_with_a_new_time(self):
+        host, guest = self.people("keen", "unwilling")
+        self.invite(host, "party", guest, location="Attic")
+        guest.delete(guest.find("party")[0])
+        host.change("party", "Attic", "Roof")
+        await_queues(self.node)
+        self.assertEqual((guest.find("party"), answers(host.text("party"), guest.address)), (None, ["DECLINED"]))
+        host.move("party", 2, 9)
+        await_answers(guest, "party", guest.address, "NEEDS-ACTION")
+
+    def test_undelete_invites_again_and_keeps_the_answers(self):
+        host, guest = self.people("hasty", "patient")
+        self.invite(host, "oops", guest)
+        guest.answer("oops", "ACCEPTED")
+        await_answers(host, "oops", guest.address, "ACCEPTED")
+        host.delete(host.find("oops")[0])
+        until("it is cancelled", lambda: value(guest.text("oops"), "STATUS") == "CANCELLED")
+        self.node.cli("undelete", host.address, "--folder", "/calendars/default", "--since", "yesterday")
+        until("it is on again", lambda: value(guest.text("oops"), "STATUS") is None)
+        self.assertEqual([answers(each.text("oops"), guest.address) for each in (host, guest)], 2 * [["ACCEPTED"]])
+
+    def test_an_invitation_s_standing_is_that_of_the_calendar(self):
+        (who,) = self.people("traveller")
+
+        def message(method="REQUEST", uid="out", **more):
+            return with_method(meeting(uid, AGENT, who.address, **more), method)
+
+        first, moved, cancellation = message(), message(hour=14, sequence=1), message("CANCEL", sequence=2)
+        both = first.replace("END:VCALENDAR\r\n", message(uid="back", day=5).partition("//EN\r\n")[2])
+        self.assertEqual((standing(who, both), apply(who, both), standing(who, both)), (["new"] * 2, 204, ["added"] * 2))
+        self.assertEqual((standing(who, moved), apply(who, moved), standing(who, moved)), (["waiting"], 204, ["added"]))
+        self.assertEqual((standing(who, first), apply(who, first)), (["outdated"], 403))
+        self.assertEqual(standing(who, first.replace(AGENT, "other@example.net")), ["refused"])
+        self.assertEqual((standing(who, cancellation), apply(who, cancellation)), (["waiting"], 204))
+        who.delete(who.find("out")[0])
+        self.assertEqual((standing(who, moved), apply(who, moved), who.find("out")), (["cancelled"], 403, None))
+
+    def test_a_second_ticket_replaces_the_first(self):
+        (who,) = self.people("passenger")
+        first, second = (event("ticket", dtstamp=f"2027010{day}T000000Z", dtstart=at(day, 6), dtend=at(day, 8)) for day in (1, 2))
+        self.assertEqual([apply(who, each) for each in (first, second, first)], [204, 204, 403])
+        self.assertEqual((value(who.text("ticket"), "DTSTART"), "ATTENDEE" in who.text("ticket")), (at(2, 6), False))
+
+    def test_personal_fields_stay_with_their_owner(self):
+        host, guest = self.people("driver", "cyclist")
+        self.invite(host, "visit", guest, categories="Mine", x_apple_travel_start="geo:1,2", class_="PRIVATE", location="Attic")
+        self.assertNotRegex(guest.text("visit"), "Mine|geo:|PRIVATE")
+        guest.change("visit", "END:VEVENT", "X-APPLE-TRAVEL-DURATION:PT2H\r\nEND:VEVENT")
+        host.change("visit", "Attic", "Roof")
+        await_queues(self.node)
+        self.assertRegex(guest.text("visit"), "(?s)Roof.*PT2H")
+        self.assertIn('The location was "Attic", and is now "Roof".', guest.mail_text("Updated invitation: visit (new location)"))
+
+
+class Sealed(unittest.TestCase):
+    def test_mail_waits_for_the_next_login_and_leaves_no_text(self):
+        (node,) = (cluster := self.enterContext(Cluster("north", make=functools.partial(Sender, listeners=("https",))))).members
+        sue = Person(node, cluster.add_user("sue@example.org"))
+        seal(node, sue.address)
+        node.stop()
+        node.start()
+        for method, uid, sequence in ("CANCEL", "off", 1), ("REQUEST", "off", 0), ("REQUEST", "on", 0):
+            text = with_method(meeting(uid, ADA, sue.address, sequence=sequence, location="Hush-hush"), method)
+            node.send(invitations.bare(ADA, sue.address, text), [sue.address])
+        node.cli("checkpoint")
+        node.kill()
+        self.assertEqual([name for name, data in node_files(node)
+                          if any(b"Hush-hush" in each for each in (data, *inflated(data)))], [])
+        node.start()
+        self.assertEqual((value(sue.text("on"), "LOCATION"), sue.find("off")), ("Hush-hush", None))
+
+
+class TwoNodes(PlacementCase):
+    names = ("north", "south")
+    make_member = functools.partial(Sender, listeners=("https",))
+
+    def pair(self):
+        user = self.add_user()
+        return Person(self.north, user), Person(self.south, user)
+
+    @contextlib.contextmanager
+    def apart(self):
+        self.cluster.cut(self.north, self.south)
+        try:
+            yield
+            await_queues(self.north, self.south)
+        finally:
+            self.cluster.heal_now(self.north, self.south)
+
+    def invited(self, uid):
+        host, guest = self.pair(), self.pair()
+        host[0].add(meeting(uid, host[0].address, guest[0].address, location="Attic"))
+        until("both nodes have it", lambda: all(each.find(uid) for each in (*host, *guest)))
+        await_queues(self.north, self.south)
+        return host, guest
+
+    def test_an_answer_does_not_beat_a_deletion(self):
+        host, guest = self.invited("off")
+        with self.apart():
+            host[0].delete(host[0].find("off")[0])
+            guest[1].answer("off", "ACCEPTED")
+            await_answers(host[1], "off", guest[1].address, "ACCEPTED")
+        until("it is off for all", lambda: not any(each.find("off") for each in host) and
+              all(value(each.text("off"), "STATUS") == "CANCELLED" for each in guest))
+
+    def test_an_edit_beats_a_deletion_and_the_guest_is_told_without_a_client(self):
+        host, guest = self.invited("on")
+        with self.apart():
+            host[1].change("on", "Attic", "Roof")
+            host[0].delete(host[0].find("on")[0])
+        until("it is on for the guest",
+              lambda: all([value(each.text("on"), name) for name in ("STATUS", "LOCATION")] == [None, "Roof"] for each in guest))
+
+    def test_an_answer_follows_a_meeting_to_another_calendar(self):
+        host, guest = self.invited("filed")
+        with self.apart():
+            work = host[0].mkcalendar("work")
+            path, text = host[0].find("filed")
+            host[0].add(text, work)
+            host[0].delete(path)
+            guest[1].answer("filed", "ACCEPTED")
+            await_answers(host[1], "filed", guest[1].address, "ACCEPTED")
+        until("there is one copy", lambda: not any(each.find("filed") for each in host) and work in host[1].collections())
+        until("it has the answer", lambda: all(re.search("ACCEPTED", each.find("filed", work)[1]) for each in host))
+        self.assertEqual(guest[0].subjects("filed"), ["Invitation: filed"])
+
+    def test_a_colleague_on_another_server_sees_the_answers(self):
+        host, near, far = (Person(member, self.add_user(f"only-{number}@example.org", on=[member]))
+                           for number, member in enumerate((self.north, self.north, self.south)))
+        until("each user is on one server",
+              lambda: all(copy_names(each.node, each.address) == [each.node.name] for each in (host, near, far)))
+        host.add(meeting("wide", host.address, near.address, attendee(far.address)))
+        await_answers(far, "wide", near.address, "NEEDS-ACTION")
+        self.cluster.cut(self.north, self.south)
+        self.addCleanup(self.cluster.heal_now, self.north, self.south)
+        near.answer("wide", "TENTATIVE")
+        await_answers(host, "wide", near.address, "TENTATIVE")
+        self.cluster.heal_now(self.north, self.south)
+        await_answers(far, "wide", near.address, "TENTATIVE")
+
+
+if __name__ == "__main__":
+    unittest.main()
