@@ -148,14 +148,31 @@ static enum fail add_version(struct editing *t, const struct version *v, struct 
 	return FAIL_NONE;
 }
 
+/* A version takes over the memory, but not that another node has removed it: recall.h may still have to act on that. */
+static struct version_map without_removal(struct editing *t, struct version_map heard, const struct version *before)
+{
+	const uint64_t key = memory_removal_key(t->collection);
+	struct ledger kept = { &t->arena };
+
+	for (size_t i = 0; i < heard.n; i++) {
+		const uint64_t value =
+			heard.at[i].key == key ? version_map_get(&before->heard, key) : heard.at[i].value;
+
+		if (value > 0)
+			(void)ledger_raise(&kept, heard.at[i].key, value);
+	}
+	return ledger_to_map(&kept);
+}
+
 /* Scheduling may edit the event. */
 static enum fail add_event(struct editing *t, struct resource_edit *e, struct schedule_change *change,
 			   struct failure *why)
 {
+	const struct version *previous = e->before ? change->before : NULL;
 	enum fail f = FAIL_NONE;
 	struct version next;
 
-	if (e->arrival) {
+	if (e->arrival && e->after) {
 		change->heard = e->arrival->heard;
 		change->is_minor = e->arrival->outcome.is_minor;
 		refresh_note_due(t->collection->account, e->after->root, &e->arrival->outcome, change->stamp, t->op);
@@ -167,7 +184,7 @@ static enum fail add_event(struct editing *t, struct resource_edit *e, struct sc
 		return f;
 	e->is_altered |= change->is_edited;
 	next = version_edit(change->base, e->name, change->after, change->stamp, &t->arena);
-	next.heard = change->heard;
+	next.heard = previous ? without_removal(t, change->heard, previous) : change->heard;
 	ledger_note_last_edit(&next, change->base && change->is_minor ? ledger_last_edit(change->base) : change->stamp,
 			      &t->arena);
 	f = change->base ? series_note_edit(change->base, &next, &t->arena, why) : FAIL_NONE;

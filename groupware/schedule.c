@@ -161,8 +161,8 @@ static bool has_other_guests(const struct groupware_account *a, const struct ica
 static bool is_for_owner(struct groupware_account *a, const struct schedule_change *change,
 			 const struct itip_change *plan, struct arena *arena)
 {
-	if (change->is_from_any_node || plan->is_silent || a->user.len == 0 || view_equal(a->user, a->owner) ||
-	    !is_organized_by(a, plan->after, a->user))
+	if (!change->after || !plan->after || change->is_from_any_node || plan->is_silent || a->user.len == 0 ||
+	    view_equal(a->user, a->owner) || !is_organized_by(a, plan->after, a->user))
 		return false;
 	if (is_organized_by(a, plan->before, a->owner))
 		return true;

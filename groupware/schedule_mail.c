@@ -172,16 +172,33 @@ static void note_unsent(const struct mailing *s, struct view to, const char *sta
 	buf_printf(unsent, ": %s\r\n", cause);
 }
 
+/* Returns why no mail can reach the address; or NULL.  A limited node does not know all addresses. */
+static const char *why_unreachable(const struct mailing *s, const struct itip_message *m, struct view to)
+{
+	const struct groupware_account *a = s->account;
+	struct directory_targets targets;
+
+	if (!is_mailable(to))
+		return "this is no valid mail address";
+	if (m->kind == ITIP_REPLY || directory_is_limited(a->directory, identity_id(a->host->identity)) ||
+	    directory_resolve(a->directory, to, s->arena, &targets, NULL) != FAIL_NOTFOUND)
+		return NULL;
+	return "nobody here has this address";
+}
+
 /* Somebody who was never reached need not be told of a cancellation. */
-static void skip_malformed(const struct mailing *s, struct itip_message *m, struct buf *unsent)
+static void skip_unreachable(const struct mailing *s, struct itip_message *m, struct buf *unsent)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < m->n_to; i++)
-		if (is_mailable(m->to[i]))
+	for (size_t i = 0; i < m->n_to; i++) {
+		const char *cause = why_unreachable(s, m, m->to[i]);
+
+		if (!cause)
 			m->to[n++] = m->to[i];
 		else if (m->kind != ITIP_CANCELLATION && s->after)
-			note_unsent(s, m->to[i], STATUS_INVALID_ADDRESS, "this is no valid mail address", unsent);
+			note_unsent(s, m->to[i], STATUS_INVALID_ADDRESS, cause, unsent);
+	}
 	m->n_to = n;
 }
 
@@ -191,7 +208,7 @@ static enum fail add_message(const struct mailing *s, struct itip_message *m, st
 	enum fail f;
 
 	skip_successors(s->account, s->before, m, s->arena);
-	skip_malformed(s, m, unsent);
+	skip_unreachable(s, m, unsent);
 	f = m->n_to > 0 ? queue_mail(s, m, &cause) : FAIL_NONE;
 	if (f != FAIL_REFUSED || (s->account->user.len == 0 && !s->is_from_any_node))
 		return f == FAIL_NONE ? f : fail_with(why, f, "%s", cause.text);

@@ -58,7 +58,7 @@ static void take_entered_answers(const struct organizing *o, uint64_t who)
 		const struct meeting_guest *old = is ? meeting_find_guest(was->part, who) : NULL;
 		const enum partstat answer = partstat_of(is ? is->line : NULL);
 
-		if (answer != PARTSTAT_NEEDS_ACTION && answer != partstat_of(old ? old->line : NULL) &&
+		if (is && answer != PARTSTAT_NEEDS_ACTION && answer != partstat_of(old ? old->line : NULL) &&
 		    meeting_same_span(d->span, was->span) && answer != answers_get(o->after, who, d))
 			answers_impose(o->after, who, d, answer);
 	}

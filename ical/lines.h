@@ -65,7 +65,7 @@ struct view ical_text(struct view value, struct arena *arena);
 
 struct ical_component *ical_create(struct view name, struct arena *arena);
 /* Returns a VCALENDAR with VERSION and PRODID. */
-struct ical_component *ical_create_calendar(struct arena *arena);
+struct ical_component *ical_create_calendar(struct arena *arena) __attribute__((returns_nonnull));
 /* Returns a deep copy. */
 struct ical_component *ical_copy(const struct ical_component *c, struct arena *arena);
 void ical_add_child(struct ical_component *parent, struct ical_component *child);

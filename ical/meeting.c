@@ -316,8 +316,7 @@ static void list_dates(struct meeting_reading *r)
 enum fail meeting_read(const struct meeting_frame *frame, struct ical_component *calendar, struct meeting *out,
 		       struct failure *why)
 {
-	struct ical_component *const none = ical_create_calendar(frame->arena), *const root =
-											calendar ? calendar : none;
+	struct ical_component *const root = calendar ? calendar : ical_create_calendar(frame->arena);
 	struct meeting_reading r = { out, ical_master(root) ? root : frame->with_master, .n_ranges = 1, .why = why };
 	enum fail f = FAIL_NONE;
 	size_t n = 1;

@@ -207,7 +207,7 @@ static bool follow_parent(struct meeting *m, struct meeting_date *d, const struc
 	const struct meeting_part *own = d->part;
 	const bool has_own_extra = own->extra != was->parent->extra && d->parent && own->extra != d->parent->extra;
 
-	if (!d->is_gone && meeting_is_plain(d) && (has_own_extra || own->extra == d->parent->extra))
+	if (!d->is_gone && d->parent && meeting_is_plain(d) && (has_own_extra || own->extra == d->parent->extra))
 		return false;
 	meeting_revert(m, d);
 	if (d->is_gone || !m->recurs)

@@ -71,7 +71,8 @@ class OneNode(unittest.TestCase):
         await_answers(goes, "team", stays.address, "ACCEPTED")
         self.invite(host, "team", stays)
         self.assertEqual([value(each.text("team"), "STATUS") for each in (stays, goes)], [None, "CANCELLED"])
-        self.assertEqual((answers(host.text("team"), stays.address), stays.subjects("team")), (["ACCEPTED"], ["Invitation: team"]))
+        self.assertEqual((answers(host.text("team"), stays.address), stays.subjects("team")),
+                         (["ACCEPTED"], ["Invitation: team"]))
 
     def test_an_assistant_may_name_the_owner_as_a_guest(self):
         boss, assistant, guest = self.people("boss", "assistant", "visitor")
@@ -131,7 +132,8 @@ class OneNode(unittest.TestCase):
 
     def test_a_second_ticket_replaces_the_first(self):
         (who,) = self.people("passenger")
-        first, second = (event("ticket", dtstamp=f"2027010{day}T000000Z", dtstart=at(day, 6), dtend=at(day, 8)) for day in (1, 2))
+        first, second = (event("ticket", dtstamp=f"2027010{day}T000000Z", dtstart=at(day, 6), dtend=at(day, 8))
+                         for day in (1, 2))
         self.assertEqual([apply(who, each) for each in (first, second, first)], [204, 204, 403])
         self.assertEqual((value(who.text("ticket"), "DTSTART"), "ATTENDEE" in who.text("ticket")), (at(2, 6), False))
 
@@ -143,7 +145,8 @@ class OneNode(unittest.TestCase):
         host.change("visit", "Attic", "Roof")
         await_queues(self.node)
         self.assertRegex(guest.text("visit"), "(?s)Roof.*PT2H")
-        self.assertIn('The location was "Attic", and is now "Roof".', guest.mail_text("Updated invitation: visit (new location)"))
+        self.assertIn('The location was "Attic", and is now "Roof".',
+                      guest.mail_text("Updated invitation: visit (new location)"))
 
 
 class Sealed(unittest.TestCase):
@@ -203,7 +206,8 @@ class TwoNodes(PlacementCase):
             host[1].change("on", "Attic", "Roof")
             host[0].delete(host[0].find("on")[0])
         until("it is on for the guest",
-              lambda: all([value(each.text("on"), name) for name in ("STATUS", "LOCATION")] == [None, "Roof"] for each in guest))
+              lambda: all([value(each.text("on"), name) for name in ("STATUS", "LOCATION")] == [None, "Roof"]
+                          for each in guest))
 
     def test_an_answer_follows_a_meeting_to_another_calendar(self):
         host, guest = self.invited("filed")

@@ -214,6 +214,7 @@ class Organizing(Office):
         for uid, attendees, status, cause, reached in (
                 ("spaced", ["gil at good.example"], "3.7", "gil at good.example: this is no valid mail address", []),
                 ("smuggled", [GIL, "x@good.example>, <y@good.example"], "3.7", "no valid mail address", [(GIL, "REQUEST")]),
+                ("mistyped", [GIL, "bbo@example.org"], "3.7", "nobody here has this address", [(GIL, "REQUEST")]),
                 ("crowded", [f"a{i}@good.example" for i in range(501)], "5.3", "at most 500 attendees", [])):
             self.ada.add(meeting(uid, ADA, *attendees))
             self.assertEqual(self.methods(), reached)
@@ -374,7 +375,8 @@ class Organizing(Office):
         self.ada.change("afresh", "Attic", "Cellar")
         self.sent()
         for each in heir.address, member.address, to_user:
-            self.assertCountEqual(self.node.names(each).values(), ["Invitation: afresh", "Updated invitation: afresh (new location)"])
+            self.assertCountEqual(self.node.names(each).values(),
+                                  ["Invitation: afresh", "Updated invitation: afresh (new location)"])
 
     def test_a_subaddress_or_an_alias_domain_leads_no_meeting_to_the_next_user_of_an_address(self):
         self.node.cli("domain", "add", "example.info", "--alias-of", "example.org")

@@ -107,7 +107,7 @@ class Meeting:
             self.answers[who, span].own = answer
 
     def answer_series(self, who, side, answer, spans):
-        """The outsider's own answer to a date holds, unless he has declined the series since.  A colleague's may be replaced."""
+        """The outsider's own answer to a date holds, unless he then declines the series.  A colleague's may be replaced."""
         self.answering.add(who)
         for register in (self.answers[who, span] for span in spans):
             if not register.own or (who == GIL and answer == "DECLINED"):
