@@ -1,6 +1,7 @@
 """Meetings and rooms in a partition, and with users on other servers."""
 
 import functools
+import itertools
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -19,6 +20,13 @@ def await_next_second():
     """Bookings are ordered by whole seconds, and by chance within one."""
     now = int(time.time())
     until("the next second begins", lambda: time.time() >= now + 1)
+
+
+def await_in_step(one, other):
+    def shared_refs(member):
+        return [ref for ref in member.refs() if "only-" not in ref]
+
+    until("the nodes are in step", lambda: shared_refs(one) == shared_refs(other))
 
 
 class Pairs(PlacementCase):
@@ -46,11 +54,8 @@ class Pairs(PlacementCase):
         self.addCleanup(self.cluster.heal_now, self.north, self.south)
 
     def rest(self):
-        def shared_refs(member):
-            return [ref for ref in member.refs() if "only-" not in ref]
-
         await_queues(self.north, self.south)
-        until("the nodes are in step", lambda: shared_refs(self.north) == shared_refs(self.south))
+        await_in_step(self.north, self.south)
         await_queues(self.north, self.south)
 
     def diverge(self, organizer, colleague):
@@ -73,22 +78,25 @@ class Pairs(PlacementCase):
         self.assertEqual(colleague[0].subjects("both"), ["Invitation: both", *3 * ["Updated invitation: both"]])
 
 
-class WriterAway(Pairs):
-    """The node that would merge by itself is down, so the others merge when they are read."""
+class Carriers(Pairs):
+    """A node merges as soon as it has both versions, so two more carry them across the partition."""
 
-    names = ("west", "north", "south")
-    holder_count = 3
+    names = ("north", "south", "west", "east")
+    holder_count = 4
+
+    def partition(self):
+        for one, other in itertools.product((self.north, self.west), (self.south, self.east)):
+            self.cluster.cut(one, other)
 
     def test_nodes_that_merge_while_apart_write_the_same_mail(self):
-        organizer, colleague = self.pair(), self.pair()
-        self.west.stop()
-        self.diverge(organizer, colleague)
-        self.cluster.heal_now(self.north, self.south)
-        self.rest()
-        self.cluster.cut(self.north, self.south)
-        for each in organizer:
-            each.etags(each.calendar)
-        await_queues(self.north, self.south)
+        self.diverge(organizer := self.pair(), colleague := self.pair())
+        for home, carrier in (self.north, self.west), (self.south, self.east):
+            await_in_step(home, carrier)
+            self.cluster.cut(home, carrier)
+        for each, carrier in zip(organizer, (self.east, self.west), strict=True):
+            self.cluster.heal_now(each.node, carrier)
+            until("it has both changes", lambda each=each: at(2, 14) in (text := each.text("both")) and "Cellar" in text)
+            await_queues(each.node, carrier)
         self.cluster.heal_now(self.north, self.south)
         self.assert_all_have_both(organizer, colleague)
         self.assertEqual(list(self.relay.copies().values()), [2])
