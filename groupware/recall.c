@@ -173,6 +173,14 @@ static bool is_answered_since(const struct recollection *r)
 	return version_map_get(&r->version.heard, key) > version_map_get(&r->memory, key);
 }
 
+/* The memory keeps a request only if nothing of it is left to show, so an older request has nothing to add. */
+static bool is_superseded(const struct recollection *r)
+{
+	const uint64_t rank = itip_last_request(r->version.resource.root, r->version.heard);
+
+	return rank > 0 && rank < itip_last_request(r->version.resource.root, r->memory);
+}
+
 /* FAIL_NOTFOUND: nothing is due. */
 static enum fail decide(struct recollection *r, struct failure *why)
 {
@@ -181,12 +189,14 @@ static enum fail decide(struct recollection *r, struct failure *why)
 	const bool is_organizer = is_meeting && itip_is_organizer(ical_main(r->version.resource.root), &party);
 	const bool is_removed = is_unseen(r, memory_removal_key(r->calendar));
 	const bool is_undeleted = has_stamp(r, FACT_REMOVED_LAST, version_newest_stamp(&r->version));
-	const enum fail f = is_meeting && is_removed && !is_undeleted ? join_twin(r, why) : FAIL_NOTFOUND;
+	const bool is_outdated = is_meeting && !is_organizer && is_superseded(r);
+	const bool is_unedited = is_removed && has_stamp(r, FACT_REMOVED_SEEN, ledger_last_edit(&r->version));
+	const enum fail f =
+		is_meeting && (is_removed || is_outdated) && !is_undeleted ? join_twin(r, why) : FAIL_NOTFOUND;
 
 	if (f != FAIL_NOTFOUND)
 		return f;
-	if (is_removed && !is_undeleted && has_stamp(r, FACT_REMOVED_SEEN, ledger_last_edit(&r->version)) &&
-	    (is_organizer || !is_answered_since(r)))
+	if ((is_unedited || is_outdated) && !is_undeleted && (is_organizer || !is_answered_since(r)))
 		return remove_version(r, r->version.heard, why); /* (C2) */
 	if (!is_meeting || !(is_removed || has_news(r)))
 		return FAIL_NOTFOUND;

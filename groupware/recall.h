@@ -4,7 +4,8 @@
  * have merged, the event's version lacks entries that the memory has:
  *
  * (C1) If it was removed here and is in another calendar, a meeting's version goes there, and merges with that one.
- * (C2) Otherwise it goes if it has had only minor edits since (M4), unless one is its attendee's later answer.
+ * (C2) Otherwise it goes if it has had only minor edits since (M4), or only requests older than one that has left
+ *      nothing; unless its attendee has answered later.
  * (C3) If it stays, or was undeleted, those who were told of its deletion are told that it is back.
  *
  * As in settle.h, nodes that do this at the same time agree.  Calls block. */

@@ -42,12 +42,8 @@ static bool is_same_map(struct version_map a, struct version_map b)
 static enum fail remember(struct reception *r, const struct itip_arrival *arrival, struct failure *why)
 {
 	struct op *op = NULL;
-	enum fail f;
+	const enum fail f = memory_add(r->account, r->message, arrival->heard, &r->arena, &op, why);
 
-	if (arrival->source == ITIP_FROM_REFRESH)
-		return arrival->standing != ITIP_NEW ? FAIL_NONE
-						     : fail_with(why, FAIL_NOTFOUND, "the invitation has not arrived");
-	f = memory_add(r->account, r->message, arrival->heard, &r->arena, &op, why);
 	return op ? groupware_apply(r->account, op, why) : f;
 }
 
@@ -139,6 +135,8 @@ static enum fail apply_event(struct reception *r, const struct ical_resource *me
 	f = apply_to_copies(r, collection_has_originals, why);
 	if (f == FAIL_NOTFOUND && itip_is_reply(message->root))
 		f = apply_to_copies(r, collection_is_restored, why);
+	if (f == FAIL_NOTFOUND && r->received->source == ITIP_FROM_REFRESH)
+		return fail_with(why, f, "the event is in no calendar");
 	return f == FAIL_NOTFOUND ? apply_to(r, r->for_new, NULL, why) : f;
 }
 

@@ -29,7 +29,9 @@
 #define REFRESH_SERVICE "meeting-refresh"
 #define CALL_TIMEOUT_MS 10000
 #define ANSWER_MAX      256u /* bytes of JSON */
-#define ABSENT_KEPT_S   3600 /* for which a refresh waits for the invitation's mail; ours */
+/* For this long a refresh waits for a copy: from the invitation's mail, or from a node where it has outlived its
+ * deletion; ours. */
+#define ABSENT_KEPT_S 3600
 
 static bool has_colleague(struct groupware_account *a, const struct ical_component *meeting)
 {
@@ -146,6 +148,19 @@ static const struct record_line *find_line(const struct refreshing *r, struct vi
 	return NULL;
 }
 
+/* The wait counts from the first attempt, since the change may be as old as a partition. */
+static void keep_due(struct refreshing *r, const struct record_line *l, struct view user, int64_t kept_s)
+{
+	const struct node_host *host = r->account->host;
+
+	if (l->key.len == KEY_LEN)
+		buf_printf(&r->additions, "+%.*s-%012llx %lld %.*s\n", VIEW_FMT(l->key),
+			   (unsigned long long)stored_hash_name(user), (long long)clock_unix_s(host->clock),
+			   VIEW_FMT(user));
+	else if (!due_is_older(host, l, kept_s))
+		buf_printf(&r->additions, "+%.*s %.*s\n", VIEW_FMT(l->key), VIEW_FMT(l->value));
+}
+
 static void refresh_guest(struct refreshing *r, struct view from, struct view address, struct view text)
 {
 	struct groupware_account *a = r->account;
@@ -164,10 +179,8 @@ static void refresh_guest(struct refreshing *r, struct view from, struct view ad
 	result = account_is_served(a->host->store, a->directory, identity_id(a->host->identity), user)
 			 ? refresh_here(a->host, user, from, text)
 			 : refresh_at_holder(a->host, user, from, text);
-	if (result != REFRESH_DONE && !due_is_older(a->host, l, result == REFRESH_ABSENT ? ABSENT_KEPT_S : DUE_KEPT_S))
-		buf_printf(&r->additions, "+%.*s-%012llx %.*s %.*s\n", (int)KEY_LEN, l->key.at,
-			   (unsigned long long)stored_hash_name(user),
-			   VIEW_FMT(view_sub(l->value, 0, view_find(l->value, 0, ' '))), VIEW_FMT(user));
+	if (result != REFRESH_DONE)
+		keep_due(r, l, user, result == REFRESH_ABSENT ? ABSENT_KEPT_S : DUE_KEPT_S);
 }
 
 /* FAIL_NOTFOUND: no calendar has it. */

@@ -13,6 +13,11 @@ uint64_t invitation_rank(const struct invitation *copy, int64_t id)
 	return ledger_get(copy->answers->ledger, itip_request_key(copy->organizer, id));
 }
 
+uint64_t itip_last_request(const struct ical_component *calendar, struct version_map ledger)
+{
+	return version_map_get(&ledger, itip_request_key(itip_organizer(calendar), MEETING_SERIES));
+}
+
 uint64_t invitation_deletion_key(struct view organizer, int64_t id)
 {
 	return ical_hash_numbers(itip_request_key(organizer, id), 1, 0, 0) >> 1;

@@ -309,10 +309,6 @@ enum fail invitation_take_request(struct itip_arrival *a, const struct meeting_f
 	struct answers next = { r.ledger, &m };
 	enum fail f;
 
-	if (!a->stored && a->source == ITIP_FROM_REFRESH) { /* the copy was deleted, or a mail may yet bring it */
-		a->standing = invitation_rank(stored, MEETING_SERIES) >= r.rank ? ITIP_OUTDATED : ITIP_NEW;
-		return FAIL_NONE;
-	}
 	if (!a->stored && a->source == ITIP_FROM_OUTSIDE) {
 		(void)ledger_raise(r.ledger, ledger_key(FACT_OFFERED, r.is_native ? MEETING_SERIES : first_id(message)),
 				   r.rank);

@@ -97,6 +97,8 @@ enum fail itip_plan(struct itip_change *c, struct arena *arena, struct failure *
 /* Returns requests that give colleagues the current guests and answers of the party's meeting, and are no news. */
 enum fail itip_plan_refresh(const struct version *v, const struct itip_party *party, struct arena *arena,
 			    struct itip_message **out, struct failure *why);
+/* Returns the rank of the organizer's last request for the series, as a ledger has it; or 0. */
+uint64_t itip_last_request(const struct ical_component *calendar, struct version_map ledger);
 /* Notes in the event why the message's recipient was not reached (RFC 6638 3.2.9).  `to`: empty for all attendees. */
 void itip_set_status(struct ical_component *calendar, struct view to, const char *status, struct arena *arena);
 

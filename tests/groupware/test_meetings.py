@@ -686,6 +686,40 @@ class TwoNodes(PlacementCase):
                   lambda each=each: len(events.read(text := each.text("far")).dates()) == 3 and "Attic" not in text)
             self.assertIn(at(2, 15), each.text("far"))
 
+    def test_a_deleted_invitation_stays_deleted_if_it_has_moved_on_the_other_side_and_back_on_this_one(self):
+        here, there = self.pair()
+        host = self.add_user()
+
+        def request(node, sequence, day):
+            text = meeting("back", host, here.address, day=day, sequence=sequence, dtstamp=f"20270101T0{sequence}0000Z")
+            node.send(invitations.bare(host, here.address, with_method(text, "REQUEST")), [here.address], host)
+
+        request(self.north, 0, 1)
+        until("both nodes have it", lambda: here.find("back") and there.find("back"))
+        with self.apart():
+            request(self.south, 1, 2)
+            here.delete(here.find("back")[0])
+            request(self.north, 2, 1)
+        self.cluster.settle((here.address,))
+        until(lambda: f"it is gone: {there.text('back')}", lambda: not here.find("back") and not there.find("back"))
+
+    def test_a_refresh_waits_for_a_copy_that_outlives_its_deletion(self):
+        host, guest, other = (Person(self.north, self.add_user(f"outlive-{number}@example.org", on=on))
+                              for number, on in enumerate(([self.north], [self.north, self.south], [self.north])))
+        there = Person(self.south, guest.address)
+        until("the host is on one server", lambda: copy_names(self.north, host.address) == [self.north.name])
+        host.add(meeting("outlive", host.address, guest.address, other.address))
+        until("all have it", lambda: all(each.find("outlive") for each in (guest, there, other)))
+        with self.apart():
+            guest.delete(guest.find("outlive")[0])
+            other.answer("outlive", "ACCEPTED")
+            await_answers(other, "outlive", guest.address, "DECLINED")
+            await_answers(host, "outlive", other.address, "ACCEPTED")
+            path, text = there.find("outlive")
+            for answer in ("TENTATIVE", "DECLINED") * 3:  # each is dated a second later
+                there.put(path, answered(text, guest.address, answer), {"Schedule-Reply": "F"})
+        await_answers(guest, "outlive", other.address, "ACCEPTED")
+
     def test_a_refresh_is_not_lost_to_a_copy_with_an_exdate_beyond_the_rule(self):
         host, guest, other = self.pair(), self.pair(), self.pair()
         host[0].add(meeting("stray", host[0].address, guest[0].address, other[0].address, rrule="FREQ=DAILY;COUNT=2",
