@@ -1,12 +1,14 @@
 /* admin/command_cluster.c - who is in the cluster: inviting, joining, leaving. */
 #include "admin/audit/audit.h"
 #include "admin/command_table.h"
+#include "admin/commands/access/browser.h"
 #include "admin/commands/cluster/departure.h"
+#include "admin/commands/cluster/download.h"
 #include "admin/commands/cluster/filter_changes.h"
 #include "admin/placement/status.h"
 #include "admin/typos.h"
 #include "mailbox/users/placement.h"
-#include "conf/conf.h"
+#include "conf/host.h"
 #include "replicate/cluster/abilities.h"
 #include "replicate/cluster/invitations.h"
 #include "replicate/cluster/joining.h"
@@ -204,17 +206,51 @@ static void note_reachable_server(struct command_ctx *ctx)
 	directory_unref(&d);
 }
 
-static void say_invited(struct inviting *in)
+static void say_invited(struct inviting *in, struct view download, struct view setup)
 {
+	if (download.len > 0)
+		command_err(in->ctx, "The laptop's user downloads the program from %.*s\n", VIEW_FMT(download));
 	command_err(in->ctx, "Within an hour, run this on the new node; TOKEN is the last line below:\n"
-			     "  posthorn setup --join TOKEN\n"
-			     "It connects to");
+			     "  %.*sTOKEN\n"
+			     "It connects to", VIEW_FMT(setup));
 	for (unsigned i = 0; i < in->n_addresses; i++)
 		command_err(in->ctx, "%s %s", i > 0 ? "," : "", in->addresses[i].text);
 	command_err(in->ctx, ".\n");
 	if (!in->ctx->host->peers)
 		command_err(in->ctx, "This node must be running when the new one joins: %s\n", called_start());
 	note_reachable_server(in->ctx);
+}
+
+/* A server is installed from a package, so only a laptop gets the download. */
+static int print_invitation(struct inviting *in, struct view token)
+{
+	struct node_host *h = in->ctx->host;
+	struct conf *conf = node_host_conf(h);
+	json_t *tarballs = in->args->n_users > 0 ? download_list() : json_array();
+	struct buf download, command;
+	int code = COMMAND_DONE;
+
+	buf_init(&download, SIZE_MAX);
+	buf_init(&command, SIZE_MAX);
+	if (json_array_size(tarballs) > 0) {
+		host_put_web_url(conf, command_link_host(h, conf, identity_id(h->identity), h->name), &download);
+		buf_puts(&download, DOWNLOAD_PATH);
+	}
+	download_put_setup(tarballs, &command);
+	buf_puts(&command, " --join ");
+	say_invited(in, buf_view(&download), buf_view(&command));
+	buf_put(&command, token);
+	if (in->args->given[OPTION_JSON])
+		code = command_json(in->ctx, json_pack("{s:o, s:o, s:o}", "token", json_make_text(token), "command",
+						       json_make_text(buf_view(&command)), "download",
+						       json_make_optional(buf_view(&download))));
+	else
+		command_out(in->ctx, "%.*s\n", VIEW_FMT(token));
+	buf_finish(&command);
+	buf_finish(&download);
+	json_decref(tarballs);
+	conf_unref(&conf);
+	return code;
 }
 
 static int invite(struct inviting *in)
@@ -233,12 +269,8 @@ static int invite(struct inviting *in)
 	if (code != COMMAND_DONE)
 		return code;
 	buf_init(&token, TOKEN_LEN_MAX);
-	if (put_token(in, &token, &why) == FAIL_NONE) {
-		say_invited(in);
-		command_out(in->ctx, "%.*s\n", VIEW_FMT(buf_view(&token)));
-	} else {
-		code = command_failed(in->ctx, &why);
-	}
+	code = put_token(in, &token, &why) == FAIL_NONE ? print_invitation(in, buf_view(&token))
+							: command_failed(in->ctx, &why);
 	buf_finish(&token);
 	return code;
 }
@@ -633,7 +665,7 @@ static int run_cluster_remove(struct command_ctx *ctx, const struct command_args
 
 COMMAND(cluster_invite, "cluster invite", HELP_CLUSTER, NO_HOLDER,
 	.run = run_cluster_invite,
-	.options = TAKES(OPTION_USER, OPTION_ADDRESS),
+	.options = TAKES(OPTION_USER, OPTION_ADDRESS, OPTION_JSON),
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "print a token for one new node, valid for an hour",
 	.details = "With --user, the new node holds only the mail of those users.  With --address,\n"

@@ -73,7 +73,8 @@
 	NODE(backup_check) LOCAL(backup_prune) NODE(backup_restore) \
 	NODE(recovery_status) NODE(recovery_finish) \
 	NODE(certificate_install) NODE(certificate_remove) NODE(certificate_retry) \
-	NODE(laptop_status) NODE(hold_status) NODE(hold_fetch) NODE(hold_keep) NODE(hold_release) NODE(hold_list) \
+	NODE(laptop_invite) NODE(laptop_status) \
+	NODE(hold_status) NODE(hold_fetch) NODE(hold_keep) NODE(hold_release) NODE(hold_list) \
 	NODE(checkpoint) \
 	NODE(split) \
 	NODE(fsck) \

@@ -177,6 +177,7 @@ struct conf {
 	bool learn;                          /* words are judged, too (intake/learning.h)                                */
 	bool send_dmarc_reports, send_tls_reports;
 	bool forward_junk;                   /* mail scored as Junk is forwarded to other domains, too                   */
+	bool has_own_laptops;                /* users may invite their own laptops */
 	const char *recipient_delimiter;     /* for subaddress_set_delimiters */
 };
 

@@ -514,6 +514,7 @@ static enum fail take_filter(struct loading *l, const struct key *k, const struc
 static const struct key keys[] = {
 	{ "", "name", take_host, IN(name), IN_FILE("") },
 	{ "", "client_host", take_client_host, IN(client_host), BY_COMMAND("") },
+	{ "", "own_laptops", take_yes, IN(has_own_laptops), BY_BROWSER("no") },
 	{ "", "recipient_delimiter", take_delimiters, IN(recipient_delimiter), BY_BROWSER("+") },
 	{ "", "data", take_path, IN(data), IN_FILE(CONF_DATA_DEFAULT) },
 	{ "", "user", take_text, IN(user), IN_FILE("posthorn") },

@@ -327,26 +327,30 @@ static bool read_range(struct http_exchange *x, uint64_t len, uint64_t *from, ui
 	return true;
 }
 
-/* Trims `out` to the requested range, if any, and returns the status code. */
-static unsigned cut_range(struct http_exchange *x)
+/* Narrows `part`, which is the whole content, to what the client lacks and asks for.  Returns the status code. */
+static unsigned select_range(struct http_exchange *x, struct http_range *part)
 {
-	uint64_t len = x->out.len, from, to;
+	const uint64_t len = part->len;
+	uint64_t from, to;
 	char text[96];
 
+	if (client_has_it(x)) {
+		part->len = 0;
+		return 304;
+	}
 	http_set_field(x, "Accept-Ranges", VIEW("bytes"));
 	if (x->head_only || !read_range(x, len, &from, &to))
 		return 200;
 	if (from > to) {
 		(void)snprintf(text, sizeof(text), "bytes */%llu", (unsigned long long)len);
 		http_set_field(x, "Content-Range", view_str(text));
-		buf_clear(&x->out);
+		part->len = 0;
 		return 416;
 	}
 	(void)snprintf(text, sizeof(text), "bytes %llu-%llu/%llu", (unsigned long long)from, (unsigned long long)to,
 		       (unsigned long long)len);
 	http_set_field(x, "Content-Range", view_str(text));
-	x->out.len = (size_t)to + 1;
-	x->at = (size_t)from;
+	*part = (struct http_range){ from, to + 1 - from };
 	return 206;
 }
 
@@ -356,12 +360,11 @@ static unsigned cut_range(struct http_exchange *x)
 static void answer_whole(struct http_exchange *x, unsigned status, const char *type)
 {
 	if (x->tag.len && status == 200 && x->request.method == HTTP_GET) {
-		if (client_has_it(x)) {
-			status = 304;
-			release_out(x);
-		} else {
-			status = cut_range(x);
-		}
+		struct http_range part = { 0, x->out.len };
+
+		status = select_range(x, &part);
+		x->at = (size_t)part.from;
+		x->out.len = (size_t)(part.from + part.len);
 	}
 	begin_answer(x, status, status == 304 || status == 204 ? NULL : type, x->out.len - x->at);
 	end_answer(x);
@@ -412,6 +415,16 @@ void http_begin(struct http_exchange *x, unsigned status, const char *type, uint
 		return;
 	begin_answer(x, status, type, length);
 	tell_session(x);
+}
+
+struct http_range http_begin_range(struct http_exchange *x, const char *type, uint64_t length)
+{
+	struct http_range part = { 0, length };
+	const unsigned status = select_range(x, &part);
+
+	http_begin(x, status, status == 304 ? NULL : type, part.len);
+	part.len = x->head_only ? 0 : part.len;
+	return part;
 }
 
 void http_set_producer(struct http_exchange *x, struct http_producer *p)

@@ -117,6 +117,12 @@ void http_answer_text(struct http_exchange *x, unsigned status, const char *fmt,
 
 /* Streams a response: http_begin, any number of http_send calls, http_end.  `length`: the total, or HTTP_UNKNOWN. */
 void http_begin(struct http_exchange *x, unsigned status, const char *type, uint64_t length);
+/* The bytes of a content that a response has. */
+struct http_range {
+	uint64_t from, len;
+};
+/* As http_begin, for content of that length that has an ETag.  Returns the part that the client has asked for. */
+struct http_range http_begin_range(struct http_exchange *x, const char *type, uint64_t length);
 /* Queues `piece`.  False, with nothing queued, if more than HTTP_HELD_MAX bytes would be buffered for a slow client. */
 bool http_send(struct http_exchange *x, struct view piece);
 void http_end(struct http_exchange *x);

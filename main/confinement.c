@@ -11,6 +11,7 @@
 
 #include "backup/proxy.h"
 #include "conf/conf_spool.h"
+#include "lib/base/progname.h"
 #include "lib/confine/broker.h"
 #include "lib/confine/confine.h"
 
@@ -127,6 +128,7 @@ static void add_configured(struct rules *r, const struct conf *conf)
 
 	add_data(r, conf->data);
 	add(r, conf_spool(conf).s, true);
+	add(r, progname_share(), false); /* for the downloads */
 	for (size_t i = 0; i < NAMED_FILES; i++)
 		add(r, named.at[i], false);
 	for (unsigned i = 0; i < conf->confine_read.n; i++)

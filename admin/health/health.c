@@ -59,6 +59,7 @@ static const struct {
 	[HEALTH_CERTIFICATE_NAME_MISSING] = { "certificate-name-missing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_CERTIFICATE_SELF_SIGNED] = { "certificate-self-signed", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_CA_STORE_MISSING] = { "ca-store-missing", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_BUILD_OLD] = { "build-old", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_TIME_ZONES_MISSING] = { "time-zones-missing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_OAUTH_FAILING] = { "oauth-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_CLIENT_HIDDEN] = { "client-address-hidden", HEALTH_WARNING, HEALTH_OF_NODE },

@@ -10,6 +10,7 @@
 #include "lib/base/clock_trust.h"
 #include "lib/base/periodic.h"
 #include "lib/base/units.h"
+#include "lib/base/version.h"
 #include "lib/confine/broker.h"
 #include "mailbox/users/other_servers.h"
 #include "msgtrace/msgtrace.h"
@@ -25,6 +26,7 @@
 #define OVERDUE_S        300                   /* age of a pin; pins that can expire do so after a minute */
 #define RETAINED_S       (7 * 86400)           /* for which retained mail is reported; ours: it needs a person */
 #define ROLLED_BACK_S    86400                 /* for which a rollback is reported; ours: it reaches the daily mail */
+#define BUILD_OLD_S      (180 * 86400)         /* age of a portable program; ours */
 
 /* Whether the node accepts mail. ----------------------------------------------------------------------------------- */
 
@@ -571,6 +573,21 @@ static void check_time_zones(struct health *h)
 			   "install the package tzdata, and restart the node");
 }
 
+/* No distribution updates the libraries inside the portable program. */
+static void check_build_age(struct health *h)
+{
+	struct tm day = {};
+
+	if (version_linked && strptime(version_linked, "%F", &day) && h->now_s - timegm(&day) > BUILD_OLD_S)
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_BUILD_OLD, VIEW_NONE,
+				"this portable program was built on %s, and lacks later security updates of its libraries",
+				version_linked),
+			"upgrade it from a newly built tarball");
+}
+
 void health_check_node(struct health *h)
 {
 	if (!h->status.running)
@@ -628,6 +645,7 @@ void health_check_node(struct health *h)
 		check_clock(h);
 	check_clock_lag(h);
 	check_time_zones(h);
+	check_build_age(h);
 	check_other_runs(h);
 	check_retained(h);
 	check_declined_keys(h);

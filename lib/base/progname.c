@@ -1,6 +1,7 @@
 /* lib/base/progname.c - how to invoke this program (progname.h). */
 #include "lib/base/progname.h"
 
+#include <glib.h>
 #include <unistd.h>
 
 #include "lib/base/mem.h"
@@ -57,6 +58,19 @@ bool called_has_unit(void)
 		if (access(units[i], F_OK) == 0)
 			return true;
 	return false;
+}
+
+const char *progname_share(void)
+{
+	static char *share;
+
+	if (g_once_init_enter(&share)) {
+		g_autofree char *program = g_file_read_link("/proc/self/exe", NULL);
+
+		g_once_init_leave(&share,
+				  g_canonicalize_filename("../../share/" NAME, program ? program : "/usr/bin/" NAME));
+	}
+	return share;
 }
 
 const char *called_start(void)

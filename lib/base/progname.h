@@ -33,6 +33,9 @@ void called_put_quoted(struct buf *b, struct view word);
 void progname_set_personal(void);
 bool progname_is_personal(void);
 
+/* Returns the folder share/posthorn beside the program's folder; it need not exist.  Any thread. */
+const char *progname_share(void);
+
 /* Records the configuration file; NULL: none was given. Call it before starting other threads. */
 void called_with(const char *conf_path);
 

@@ -6,5 +6,7 @@
 extern const char version_name[];
 /* The commit's abbreviated id, with "-modified" if the sources differ from it; "unknown" without git's help. */
 extern const char version_commit[];
+/* The day on which the portable program was linked, "2026-12-26".  Other programs lack it: its address is NULL. */
+[[gnu::weak]] extern const char version_linked[];
 
 #endif

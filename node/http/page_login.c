@@ -39,6 +39,7 @@ static void log_user(const char *event, struct view user, const struct api_call 
 static json_t *describe_user(struct node *n, const struct api_call *call, const struct web_session *s)
 {
 	struct directory *dir = node_directory(n);
+	struct conf *conf = node_conf(n);
 	struct directory_user user;
 	json_t *json = NULL;
 
@@ -57,8 +58,11 @@ static json_t *describe_user(struct node *n, const struct api_call *call, const 
 		(void)json_object_set_new(json, "by_sso", json_true());
 	if (json && directory_is_limited(dir, &n->id))
 		(void)json_object_set_new(json, "laptop", json_true());
+	else if (json && conf->has_own_laptops)
+		(void)json_object_set_new(json, "own_laptops", json_true());
 	if (json && page_has_manual())
 		(void)json_object_set_new(json, "manual", json_true());
+	conf_unref(&conf);
 	directory_unref(&dir);
 	return json;
 }

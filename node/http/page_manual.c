@@ -6,11 +6,11 @@
 #include <glib.h>
 #include <sys/stat.h>
 
+#include "lib/base/progname.h"
 #include "node/http/pages.h"
 
 #include "lib/base/banned.h"
 
-#define SITE  "../share/posthorn/manual" /* from the program's directory */
 #define INDEX VIEW("index.html")
 
 struct manual_file {
@@ -58,9 +58,8 @@ static void add_file(const FTSENT *entry, const char *name)
 
 void page_manual_load(void)
 {
-	g_autofree char *program = g_file_read_link("/proc/self/exe", NULL);
-	g_autofree char *site = program ? g_canonicalize_filename("../" SITE, program) : NULL;
-	FTS *tree = site ? fts_open((char *[]){ site, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL) : NULL;
+	g_autofree char *site = g_build_filename(progname_share(), "manual", NULL);
+	FTS *tree = fts_open((char *[]){ site, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 
 	if (!tree)
 		return;

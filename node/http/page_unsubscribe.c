@@ -14,15 +14,15 @@
 
 /* A member has no account, so the browser names the language. */
 static const struct unsubscribe_texts {
-	const char *language, *title, *question, *done, *invalid, *later;
-} translations[] = {
-	{ "en", "Unsubscribe", "will get no more mail from", "gets no more mail from",
+	const char *title, *question, *done, *invalid, *later;
+} translations[PAGE_LANGUAGES] = {
+	{ "Unsubscribe", "will get no more mail from", "gets no more mail from",
 	  "This link is incomplete or not valid.", "Please try again later." },
-	{ "de", "Abbestellen", "erhält dann keine E-Mails mehr von", "erhält keine E-Mails mehr von",
+	{ "Abbestellen", "erhält dann keine E-Mails mehr von", "erhält keine E-Mails mehr von",
 	  "Dieser Link ist unvollständig oder ungültig.", "Bitte versuchen Sie es später erneut." },
-	{ "es", "Darse de baja", "dejará de recibir correo de", "ya no recibe correo de",
+	{ "Darse de baja", "dejará de recibir correo de", "ya no recibe correo de",
 	  "Este enlace está incompleto o no es válido.", "Vuelva a intentarlo más tarde." },
-	{ "fr", "Se désabonner", "ne recevra plus de messages de", "ne reçoit plus de messages de",
+	{ "Se désabonner", "ne recevra plus de messages de", "ne reçoit plus de messages de",
 	  "Ce lien est incomplet ou non valide.", "Veuillez réessayer plus tard." },
 };
 
@@ -94,11 +94,8 @@ static void respond(struct node *n, struct page_answer *out)
 	if (f == FAIL_NONE && u->leaves)
 		f = leave(n->host, u, &m, &why);
 	out->status = f == FAIL_NONE ? 200 : f == FAIL_NOTFOUND ? 404 : 503;
-	out->type = "text/html; charset=utf-8";
-	buf_printf(
-		&out->body,
-		"<!doctype html><html lang=%s><meta name=viewport content='width=device-width'><title>%s</title><h1>%s</h1><p>",
-		t->language, t->title, t->title);
+	page_put_heading(out, (enum page_language)(t - translations), t->title);
+	buf_puts(&out->body, "<p>");
 	if (f == FAIL_NONE) {
 		xml_put_text(&out->body, m.address);
 		buf_printf(&out->body, " %s ", u->leaves ? t->done : t->question);
@@ -116,12 +113,9 @@ void page_unsubscribe(struct http_exchange *x)
 	const struct http_request *r = http_request(x);
 	struct unsubscribing *u = mem_alloc(sizeof(*u));
 
-	*u = (struct unsubscribing){ translations, .leaves = r->method == HTTP_POST };
+	*u = (struct unsubscribing){ &translations[page_language(x)], .leaves = r->method == HTTP_POST };
 	arena_init(&u->arena);
 	u->token = arena_copy(&u->arena, view_from(r->path, strlen(LIST_LEAVE_PATH)));
 	u->client = arena_copy(&u->arena, r->address);
-	for (size_t i = 0; i < sizeof(translations) / sizeof(translations[0]); i++)
-		if (view_starts_nocase(http_field(x, "accept-language"), view_str(translations[i].language)))
-			u->texts = &translations[i];
 	page_answer_later(x, respond, u);
 }

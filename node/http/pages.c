@@ -1,5 +1,6 @@
 #include "node/http/pages.h"
 
+#include "admin/commands/cluster/download.h"
 #include "davd/davd.h"
 #include "node/budget.h"
 #include "node/http/api.h"
@@ -64,6 +65,8 @@ const struct http_route page_routes[] = {
 	{ .path = "/mail/", .methods = HTTP_GET, .begin = page_mail_file },
 	{ .path = "/manual", .methods = HTTP_GET, .begin = page_manual_front },
 	{ .path = "/manual/", .methods = HTTP_GET, .begin = page_manual },
+	{ .path = "/download", .methods = HTTP_GET, .begin = page_download },
+	{ .path = DOWNLOAD_PATH, .methods = HTTP_GET, .endless = true, .begin = page_download },
 	API_OPEN("login", HTTP_POST, NULL, api_begin, page_login),
 	API_OPEN("logout", HTTP_POST | HTTP_OPTIONS, cors_allow_nodes, api_begin_failover, page_logout),
 	API_OPEN("me", HTTP_POST | HTTP_OPTIONS, cors_allow_nodes, api_begin_failover, page_me),
@@ -166,6 +169,27 @@ struct view page_laptop_user(const struct http_exchange *x)
 void page_note_login(struct http_exchange *x)
 {
 	((struct page_host *)http_host(x))->has_logged_in = true;
+}
+
+static const char *const language_tags[PAGE_LANGUAGES] = { "en", "de", "es", "fr" };
+
+enum page_language page_language(struct http_exchange *x)
+{
+	enum page_language language = PAGE_LANGUAGES - 1;
+
+	while (language != PAGE_ENGLISH &&
+	       !view_starts_nocase(http_field(x, "accept-language"), view_str(language_tags[language])))
+		language--;
+	return language;
+}
+
+void page_put_heading(struct page_answer *out, enum page_language language, const char *title)
+{
+	out->type = "text/html; charset=utf-8";
+	buf_printf(
+		&out->body,
+		"<!doctype html><html lang=%s><meta name=viewport content='width=device-width'><title>%s</title><h1>%s</h1>",
+		language_tags[language], title, title);
 }
 
 /* Work on other threads. ------------------------------------------------------------------------------------------- */

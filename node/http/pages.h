@@ -38,6 +38,13 @@ struct page_answer {
 	void (*set_fields)(struct http_exchange *x, void *ctx); /* sets more header fields; may be NULL */
 };
 
+/* Of a page that needs no login, and no script. */
+enum page_language { PAGE_ENGLISH, PAGE_GERMAN, PAGE_SPANISH, PAGE_FRENCH, PAGE_LANGUAGES };
+/* Returns the one that the browser prefers. */
+enum page_language page_language(struct http_exchange *x);
+/* Begins such a page. */
+void page_put_heading(struct page_answer *out, enum page_language language, const char *title);
+
 #define PAGE_NO_MEMORY "the server is short of memory; try again in a moment" /* with 503 */
 
 /* Keeps the exchange, and its worker's loop, until page_release, which may free the exchange.  On its thread. */
@@ -87,6 +94,8 @@ bool page_has_manual(void);
 /* GET /manual, /manual/…: the manual. */
 void page_manual_front(struct http_exchange *x);
 void page_manual(struct http_exchange *x);
+/* GET /download, /download/…: the program for laptops. */
+void page_download(struct http_exchange *x);
 /* POST /api/login, logout, me: api.h. */
 void page_login(struct http_exchange *x);
 void page_logout(struct http_exchange *x);

@@ -81,7 +81,10 @@ static struct last_sync look_at_links(struct node_host *h, const struct director
 
 		if (directory_is_limited(d, &p->id) || !directory_holds(d, &p->id, user))
 			continue;
-		sync.needs_upgrade |= state_with(p) == SYNC_UPGRADE_NEEDED;
+		if (state_with(p) == SYNC_UPGRADE_NEEDED) {
+			sync.needs_upgrade = true;
+			sync.newer = p->id;
+		}
 		if (state_with(p) > sync.state)
 			sync.state = state_with(p);
 		if (has_same_state(p) && p->heard > sync.at_s)

@@ -20,9 +20,10 @@ enum sync_state {
 
 struct last_sync {
 	enum sync_state state;
-	int64_t at_s;       /* seconds since 1970; 0: never */
-	bool needs_upgrade; /* some server has a newer release, even if another is linked */
-	bool has_unsent;    /* this node has changed the account, and no server is known to have the change */
+	int64_t at_s;         /* seconds since 1970; 0: never */
+	bool needs_upgrade;   /* some server has a newer release, even if another is linked */
+	struct node_id newer; /* if so, such a server */
+	bool has_unsent;      /* this node has changed the account, and no server is known to have the change */
 };
 
 /* Looks at the links, and brings the user's record up to date.  Also works on a stopped node.  Blocks on disk.

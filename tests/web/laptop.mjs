@@ -46,7 +46,10 @@ await browseMail(async (page) => {
   await page.getByRole('heading', { name: 'Ida' }).waitFor();
 
   await please('offer a newer release');
-  await state(/This laptop needs an upgrade.*bin\/posthorn setup/).waitFor();
+  await state('This laptop needs an upgrade.').waitFor();
+  const download = await page.getByRole('link', { name: 'Get it from the server' }).getAttribute('href');
+
+  same(download, 'https://north.example.org/download/', 'the link to the upgrade');
 
   await please('reconnect');
   await state('Connected and up to date').waitFor();

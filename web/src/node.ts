@@ -19,6 +19,7 @@ export interface Me {
   copy_to?: string; // the address that gets a copy of all mail of the user's domain
   by_sso?: boolean;
   laptop?: boolean; // the node is limited to some users
+  own_laptops?: boolean; // users may invite their own laptops
   manual?: boolean; // the node serves /manual/
   node: string;
   version: string;

@@ -25,11 +25,11 @@ static int change(struct command_ctx *ctx, const char *user, const char *key, st
 /* Links. ----------------------------------------------------------------------------------------------------------- */
 
 /* The name of a server behind a router has no address record, and is not in its certificate. */
-static const char *link_host(struct node_host *h, const struct conf *conf)
+const char *command_link_host(struct node_host *h, const struct conf *conf, const struct node_id *id, const char *name)
 {
-	const bool is_hidden = abilities_are_hidden(ability_table_get(h->abilities, identity_id(h->identity)));
+	const bool is_hidden = abilities_are_hidden(ability_table_get(h->abilities, id));
 
-	return is_hidden && conf->client_host ? conf->client_host : h->name;
+	return is_hidden && conf->client_host ? conf->client_host : name;
 }
 
 void command_make_link(struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value)
@@ -42,7 +42,7 @@ void command_make_link(struct node_host *h, int64_t lifetime_s, struct buf *link
 	buf_decimal(value, (uint64_t)(clock_unix_s(h->clock) + lifetime_s));
 	buf_putc(value, ' ');
 	login_link_hash(buf_view(&token), value);
-	host_put_web_url(conf, link_host(h, conf), link);
+	host_put_web_url(conf, command_link_host(h, conf, identity_id(h->identity), h->name), link);
 	buf_printf(link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
 	buf_finish(&token);
 	conf_unref(&conf);

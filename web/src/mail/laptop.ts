@@ -17,7 +17,7 @@ export interface LaptopStatus {
   state: 'offline' | 'server-outdated' | 'refused' | 'upgrade-needed' | 'synchronizing' | 'synchronized';
   synchronized: string | null;
   unsent_changes: boolean;
-  needs_upgrade: boolean;
+  download: string | null; // where to get the upgrade, if one is needed
   thin: boolean;
 }
 

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { DialogButton, showDialog } from '../dialog.tsx';
 import { join, relativeTime } from '../format.ts';
-import { ActionButton, Copyable, Field, type FormValues } from '../forms.tsx';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
 import { RequestError, run, useCommand } from '../node.ts';
 import { showToast, withLanguages } from '../notices.tsx';
@@ -16,6 +16,7 @@ import { Drill } from './cluster_drill.tsx';
 import { departureWarnings } from './cluster_move.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
 import { RouterEntries } from './cluster_router.tsx';
+import { JoinLaptop, JoinServer, type JoinToken } from './join_token.tsx';
 import { options, splitList, usePolling } from './commands.tsx';
 import { DataCheck } from './data_check.tsx';
 import { problemText } from './health.tsx';
@@ -203,30 +204,23 @@ function InviteFields(): JSX.Element {
 }
 
 function Invite(): JSX.Element {
-  const [token, setToken] = useState<string>();
+  const [token, setToken] = useState<JoinToken & { isLaptop: boolean }>();
 
   async function invite({ kind, users = '', address }: FormValues): Promise<void> {
     const grants = splitList(users).map((user) => `--user=${user}`);
 
     setToken(undefined);
     if (kind === 'laptop' && !grants.length) throw new RequestError(t('Name the users whose mail the laptop may hold.'));
-    setToken((await run(['cluster', 'invite', ...grants, ...options({ address })])).said.trim());
+    const { out } = await run(['cluster', 'invite', '--json', ...grants, ...options({ address })]);
+
+    setToken({ ...(out as JoinToken), isLaptop: kind === 'laptop' });
   }
   return (
     <>
       <DialogButton title={t('Add a node')} button={t('Create a join token')} send={invite} kind="main">
         <InviteFields />
       </DialogButton>
-      {token && (
-        <div class="card good" role="status">
-          <p>
-            {t(
-              'This token lets one node join, and is valid for an hour. Install Posthorn on the new machine, and run this command there as root:',
-            )}
-          </p>
-          <Copyable text={`posthorn setup --join ${token}`} label={t('the command')} secret />
-        </div>
-      )}
+      {token && (token.isLaptop ? <JoinLaptop token={token} /> : <JoinServer token={token} />)}
     </>
   );
 }

@@ -230,6 +230,12 @@ function clusterKeys(): Described[] {
       ),
       off: 'never',
     },
+    about(
+      'own_laptops',
+      t('Users add their own laptops'),
+      t('Each user can set up three laptops with a copy of their own mail.'),
+      yesOrNo(),
+    ),
     about('log', t('Detail of the log'), t('Which events the servers write to their logs.'), logLevels()),
     about('health.ignore', t('Ignored health checks'), t('Names of warnings to hide, one per line.')),
   ];

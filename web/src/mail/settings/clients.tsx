@@ -7,6 +7,7 @@ import { rich, t } from '../../i18n.ts';
 import { type Me, noResponseError, useQuery } from '../../node.ts';
 import { Await, Page, Section } from '../../page.tsx';
 import { AppPasswords } from '../../pages/app_passwords.tsx';
+import { OwnLaptop } from '../../pages/join_token.tsx';
 
 interface Server {
   protocol: string;
@@ -68,7 +69,7 @@ function Servers({ user, servers }: { user: string; servers: Server[] }): JSX.El
   );
 }
 
-export function MailClients({ person: { user } }: { person: Me }): JSX.Element {
+export function MailClients({ person: { user, own_laptops } }: { person: Me }): JSX.Element {
   const servers = useQuery(useCallback(() => findServers(user), [user]));
 
   return (
@@ -77,6 +78,7 @@ export function MailClients({ person: { user } }: { person: Me }): JSX.Element {
       <Section title={t('Server settings')}>
         <Await of={servers}>{(found) => <Servers user={user} servers={found} />}</Await>
       </Section>
+      {own_laptops && <OwnLaptop user={user} />}
     </Page>
   );
 }

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 
 import { date, folderName, relativeTime } from '../../format.ts';
-import { plural, rich, t } from '../../i18n.ts';
+import { plural, t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import { outboxOf, placeOf } from '../folders/tree.ts';
 import { leaveList } from '../frame.ts';
@@ -13,22 +13,21 @@ import { isComplete, type KeptFolder, keptFolders, type LaptopStatus, laptopStat
 import { urlOf } from '../location.ts';
 import { mailboxes } from '../store.ts';
 
-const UPGRADE_COMMAND = 'bin/posthorn setup';
-
 function headlineOf(state: LaptopStatus['state']): [icon: string, text: string] {
   if (state === 'synchronized') return [CloudCheck, t('Connected and up to date')];
   if (state === 'synchronizing') return [RefreshCw, t('Connected, synchronizing…')];
   return state === 'offline' ? [CloudOff, t('Working offline')] : [CloudAlert, t('Not synchronizing')];
 }
 
-function Obstacle({ status: { state, needs_upgrade } }: { status: LaptopStatus }): JSX.Element {
+function Obstacle({ status: { state, download } }: { status: LaptopStatus }): JSX.Element {
   return (
     <>
-      {needs_upgrade && (
+      {download && (
         <p class="obstacle">
-          {rich('This laptop needs an upgrade. Download the newer Posthorn tarball, unpack it, and run its {command}.', {
-            command: <code>{UPGRADE_COMMAND}</code>,
-          })}
+          {t('This laptop needs an upgrade.')}{' '}
+          <a href={download} target="_blank" rel="noreferrer">
+            {t('Get it from the server')}
+          </a>
         </p>
       )}
       {state === 'server-outdated' && <p class="obstacle">{t('The server needs an upgrade. Tell your administrator.')}</p>}

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.HDOGKGNN.js";import"./chunk.EX7574WP.js";import"./chunk.HSVRSKMJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.KH6V2JPP.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.OUXUYNPO.js";import"./chunk.PY2GHPIL.js";import"./chunk.DVVE2J2I.js";import"./chunk.EX7574WP.js";import"./chunk.HSVRSKMJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.KH6V2JPP.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.CRS5J6UG.js";import"./chunk.UDQXBBKP.js";import"./chunk.7WI4U6NS.js";import"./chunk.CWQHJGF5.js";import"./chunk.SOQUFMSK.js";import"./chunk.DVVE2J2I.js";import"./chunk.EX7574WP.js";import"./chunk.HSVRSKMJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.KH6V2JPP.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
