@@ -59,6 +59,20 @@ portable_tests() { # BUILD
 	tests/portable | tee "$1/portable.log" || count_as_failed "$1/portable.log"
 }
 
+build_static() {
+	.ci/install <(sed '1,/^# only for \.\/package/d' packages.txt) <(echo nettle-dev)
+	ninja -C "$plain" --quiet portable
+	install -D "$plain/contrib/portable/posthorn" "$plain/static/main/posthorn"
+}
+
+run_static() {
+	phase "the optimised build" build_plain
+	phase "the static program" build_static
+	unset POSTHORN_PLAIN POSTHORN_CLIENT
+	POSTHORN_IS_STATIC=1 POSTHORN_TEST_PREPARED=0 start_process_tests "$plain/static" --standard
+	await_process_tests
+}
+
 run_all() { # BUILD
 	run_suite "$1" 0
 	phase "the portable program" portable_tests "$1"

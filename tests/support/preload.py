@@ -2,9 +2,11 @@
 
 import contextlib
 import hashlib
+import os
 import pathlib
 import subprocess
 import tempfile
+import unittest
 
 from support.cache import cached_file
 
@@ -24,6 +26,8 @@ def compiled(source):
 @contextlib.contextmanager
 def shared_object(source):
     """Yields the path of the library, in a temporary directory of its own.  `source` is relative to tests/."""
+    if os.environ.get("POSTHORN_IS_STATIC"):
+        raise unittest.SkipTest("a static program loads no library")
     with tempfile.TemporaryDirectory(prefix="posthorn-preload.") as folder:
         path = pathlib.Path(folder, "library.so")
         path.parent.chmod(0o755)  # the node runs as another user

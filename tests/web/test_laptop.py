@@ -1,10 +1,14 @@
 """Webmail on a laptop, in a real browser (see test_pages.py)."""
 
-from case import ADA, BOB, message
-from nodes import until
+import itertools
+import unittest
+
+from case import ADA, BOB, PASSWORDS, message
+from nodes import Cluster, Member, until
 from support.laptop_case import LaptopCase
 from support.node_key import dial_as
 from support.thin_case import NO_BODIES, append
+from support.web_session import Browser
 from test_pages import Flow, make, url_of
 
 LATER_HELLO = bytes((29, 1, 200, 200, 200)) + b"d" * 20 + bytes((0, 0, 1, 200, 0))  # of protocol and format 200
@@ -35,3 +39,25 @@ class Laptop(LaptopCase):
             disconnect=disconnect, offer_a_newer_release=offer_a_newer_release, reconnect=reconnect)
         until("Bob has the message", lambda: "from the train" in north.names(BOB).values())
         self.assertNotIn("INBOX", laptop.cli("hold", "list", ADA).stdout)
+
+
+class OwnLaptop(unittest.TestCase):
+    def test_a_user_gets_a_command_for_their_own_mail_once_that_is_allowed(self):
+        (north,) = self.enterContext(Cluster("north", make=make)).members
+        north.cli("cluster", "invite", "--address", f"127.0.0.1:{north.peers_port}")
+
+        def join(token):
+            laptop = Member(f"laptop{next(numbers)}")
+            self.addCleanup(laptop.__exit__, None, None, None)
+            laptop.init()
+            laptop.start()
+            laptop.cli("cluster", "join", token)
+            until("it has its user", lambda: ADA in laptop.cli("user", "list").stdout)
+            self.assertIn(f"{BOB} (not on this node)", laptop.cli("user", "list").stdout)
+
+        numbers = itertools.count()
+        Flow("own_laptop", url_of(north)).run(allow=lambda: north.cli("config", "set", "own_laptops", "yes"), join=join)
+        browser = Browser(north)
+        browser.post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})
+        self.assertEqual(browser.run("laptop", "invite", BOB)[0], 403)
+        self.assertIn("laptop invite", north.cli("audit").stdout)
