@@ -62,15 +62,16 @@ portable_tests() { # BUILD
 build_static() {
 	.ci/install <(sed '1,/^# only for \.\/package/d' packages.txt) <(echo nettle-dev)
 	ninja -C "$plain" --quiet portable
-	install -D "$plain/contrib/portable/posthorn" "$plain/static/main/posthorn"
+	install -D "$plain/contrib/portable/posthorn" "$plain/static/posthorn" # tests find their tools in the folder above
 }
 
 run_static() {
 	phase "the optimised build" build_plain
 	phase "the static program" build_static
 	unset POSTHORN_PLAIN POSTHORN_CLIENT
-	POSTHORN_IS_STATIC=1 POSTHORN_TEST_PREPARED=0 start_process_tests "$plain/static" --standard
-	await_process_tests
+	logs+=("$plain/static.log")
+	POSTHORN=$plain/static/posthorn POSTHORN_IS_STATIC=1 POSTHORN_TEST_PREPARED=0 tests/real --standard |
+		tee "$plain/static.log" || count_as_failed "$plain/static.log"
 }
 
 run_all() { # BUILD
