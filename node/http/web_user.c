@@ -3,6 +3,8 @@
 #include "lib/base/clock_trust.h"
 #include "mailbox/users/suspension.h"
 #include "node/http/api.h"
+#include "node/http/laptop_sessions.h"
+#include "node/http/pages.h"
 #include "node/http/session_keys.h"
 #include "node/push/push.h"
 #include "replicate/cluster/host.h"
@@ -23,12 +25,17 @@ static struct view own_secret(const struct node *n)
 
 /* Verifying sessions. ---------------------------------------------------------------------------------------------- */
 
-static bool is_signed(struct node *n, struct view cookie, struct view credentials)
+static bool is_signed(struct node *n, struct view cookie, struct view id, struct view credentials)
 {
 	bool good = web_session_is_signed(cookie, credentials, own_secret(n));
 	struct web_secrets secrets;
 	struct failure why;
+	struct buf stored;
 
+	buf_init(&stored, SIZE_MAX);
+	if (!good && page_node_is_laptop(n) && laptop_sessions_read_secret(n->host, id, &stored))
+		good = web_session_is_signed(cookie, credentials, buf_view(&stored));
+	buf_finish(&stored);
 	if (web_secrets_read(n->host, &secrets, &why) == FAIL_NONE)
 		for (unsigned i = 0; i < secrets.n && !good; i++)
 			good = web_session_is_signed(cookie, credentials, secrets.at[i]);
@@ -45,7 +52,7 @@ bool web_user_session_has_ended(struct node *n, const struct web_session *s)
 	       facts_find(n->facts, FACT_SPENT, s->id, now, NULL);
 }
 
-/* Gossip is lost when all nodes restart.  A limited node has no record, but its sessions end when it stops. */
+/* Gossip is lost when all nodes restart.  A limited node has no such record (laptop_sessions.h). */
 static bool is_recorded_as_ended(struct node *n, const struct web_session *s)
 {
 	struct record *clients = NULL;
@@ -76,7 +83,8 @@ static bool find(struct node *n, struct view value, bool is_token, struct web_us
 		out->is_admin = browser_is_admin(user.record);
 		out->password = arena_copy(&out->arena, user.password);
 		out->credentials = arena_copy(&out->arena, buf_view(&credentials));
-		good = is_signed(n, value, out->credentials) && !is_recorded_as_ended(n, &out->session);
+		good = is_signed(n, value, out->session.id, out->credentials) &&
+		       !is_recorded_as_ended(n, &out->session);
 	}
 	buf_finish(&credentials);
 	directory_unref(&dir);
@@ -121,7 +129,7 @@ bool web_user_find_by_ticket(struct node *n, const struct directory *dir, struct
 	       directory_user(dir, s.user, out) && user_may_log_in(out->record);
 	if (good) {
 		put_ticket_credentials(out->record, &credentials);
-		good = is_signed(n, ticket, buf_view(&credentials));
+		good = is_signed(n, ticket, s.id, buf_view(&credentials));
 	}
 	buf_finish(&credentials);
 	arena_finish(&arena);
@@ -170,15 +178,22 @@ bool web_user_is_confirmed(struct node *n, const struct web_user *p, const struc
 
 /* Signing. --------------------------------------------------------------------------------------------------------- */
 
-/* A node signs with its own secret if it does not hold the system account, or if the cluster has a node of an older
- * version.  The session is then valid only on that node, until it stops. */
+/* A node that can store no secret signs with its own.  The session is then valid only on that node, until it stops. */
 static void put_signed(struct node *n, const struct web_session *s, struct view credentials, struct buf *out)
 {
 	struct web_secrets secrets;
 	struct failure why;
 	const bool shared = web_secrets_ensure(n->host, &secrets, &why) == FAIL_NONE && secrets.n > 0;
+	struct view secret = shared ? secrets.at[0] : own_secret(n);
+	struct buf stored;
 
-	web_session_put(s, credentials, shared ? secrets.at[0] : own_secret(n), out);
+	buf_init(&stored, SIZE_MAX);
+	if (page_node_is_laptop(n)) {
+		laptop_sessions_ensure_secret(n->host);
+		secret = laptop_sessions_read_secret(n->host, s->id, &stored) ? buf_view(&stored) : secret;
+	}
+	web_session_put(s, credentials, secret, out);
+	buf_finish(&stored);
 	web_secrets_finish(&secrets);
 }
 
@@ -290,6 +305,8 @@ void web_user_note_use(struct node *n, const struct web_user *p, const struct ap
 void web_user_end_session(struct node *n, const struct web_user *p, struct buf *cookie)
 {
 	session_registry_end(n->host, &p->session);
+	if (page_node_is_laptop(n))
+		laptop_sessions_end(n->host, &p->session);
 	if (!is_recorded_as_ended(n, &p->session))
 		push_sweep_clients(n->push);
 	session_keys_remove(n, &p->session);
