@@ -478,8 +478,8 @@ static enum fail check_may_leave(const struct node_host *h, const struct directo
 		return fail_with(why, FAIL_REFUSED, "this node has left already; to stop it: %s stop", called());
 	if (me.n_grants > 0) /* others take no directory from it (docs/replication.md, "The directory") */
 		return fail_with(why, FAIL_REFUSED,
-				 "a node that holds only some users cannot leave by itself.  When `%s cluster "
-				 "status` shows 0 under BEHIND, stop this node, and run on another one: posthorn "
+				 "a node that holds only some users cannot leave by itself.  When `%s laptop "
+				 "status USER` shows no changes that a server lacks, stop this node, and run on another one: posthorn "
 				 "cluster remove %s",
 				 called(), h->name);
 	return directory_check_may_leave(d, &me, why);

@@ -384,7 +384,11 @@ static int run_setup(struct cli *cli)
 	if (progname_is_personal() && (order.user || (order.token && !setup_is_laptop_token(order.token))))
 		return say_usage("only a laptop is installed in a home; for a server, repeat this with sudo", "");
 	if (!order.user && !order.token && !(progname_is_personal() && access(order.conf_path, F_OK) == 0))
-		return say_usage("give the mail address of the first user, or --join with a token", "");
+		return say_usage(
+			personal_is_possible() && !cli->is_conf_given
+				? "this account has no laptop yet; paste the command with --join and a token, which your administrator or webmail gives you"
+				: "give the mail address of the first user, or --join with a token",
+			"");
 	if (order.thin && !order.token)
 		return say_usage("--thin needs --join: a thin node gets its mail from a server", "");
 	return machine_set_up(&order);

@@ -77,8 +77,6 @@ const char *called_start(void)
 {
 	if (called_has_unit())
 		return "systemctl start " NAME;
-	if (is_personal)
-		return NAME " setup";
 	return serve ? serve : NAME " serve";
 }
 
@@ -86,8 +84,6 @@ const char *called_restart(void)
 {
 	if (called_has_unit())
 		return "systemctl restart " NAME;
-	if (is_personal)
-		return NAME " stop, then " NAME " setup";
 	return restart ? restart : NAME " stop, then " NAME " serve";
 }
 
@@ -96,9 +92,31 @@ const char *progname_log(void)
 	return called_has_unit() ? "for details: journalctl -u " NAME " | grep " : "for details, see the node's log: ";
 }
 
+/* Takes over the invocation in `b`.  `start` is the command that starts the node. */
+static void set_texts(struct buf *b, const char *start)
+{
+	mem_free(text);
+	mem_free(serve);
+	mem_free(restart);
+	text = mem_str(buf_view(b));
+	buf_printf(b, " %s", start);
+	serve = mem_str(buf_view(b));
+	buf_clear(b);
+	buf_printf(b, "%s stop, then %s", text, serve);
+	restart = mem_str(buf_view(b));
+	buf_finish(b);
+}
+
+/* Many systems add ~/.local/bin to PATH only at the next login. */
 void progname_set_personal(void)
 {
+	g_autofree char *found = g_find_program_in_path(NAME);
+	struct buf b;
+
 	is_personal = true;
+	buf_init(&b, SIZE_MAX);
+	buf_puts(&b, found ? NAME : "~/.local/bin/" NAME);
+	set_texts(&b, "setup");
 }
 
 bool progname_is_personal(void)
@@ -122,11 +140,5 @@ void called_with(const char *conf_path)
 		buf_puts(&b, conf_path);
 	else
 		called_put_quoted(&b, view_str(conf_path));
-	text = mem_str(buf_view(&b));
-	buf_puts(&b, " serve");
-	serve = mem_str(buf_view(&b));
-	buf_clear(&b);
-	buf_printf(&b, "%s stop, then %s", text, serve);
-	restart = mem_str(buf_view(&b));
-	buf_finish(&b);
+	set_texts(&b, "serve");
 }

@@ -115,6 +115,11 @@ static void put_services(struct buf *b, const struct init_conf *c)
 {
 	if (c->listeners) {
 		buf_printf(b, "listen {\n%s}\n", c->listeners);
+		if (c->holds_all_in_turn)
+			buf_puts(
+				b,
+				"# All mail is fetched, the newest first.  For a small disk, set limits, such as disk = 5G.\n"
+				"hold { skip = {}  newer = unlimited  smaller = unlimited  disk = unlimited }\n");
 		return;
 	}
 	buf_puts(b, "listen {\n"

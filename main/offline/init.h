@@ -13,6 +13,7 @@ struct init_conf {
 	const char *acme;  /* `acme` in `tls`; NULL: no authority is asked */
 	const char *data;  /* the data directory; NULL: the usual one */
 	const char *listeners; /* of a laptop: the lines of `listen`, in place of a server's; or NULL */
+	bool holds_all_in_turn; /* a laptop is thin, and its policy wants all mail */
 };
 
 /* Writes a small configuration file, unless there is one.  FAIL_EXISTS: there is.  A file outside etc names a data folder

@@ -31,6 +31,7 @@ const char *personal_path(enum personal_file file)
 	} places[PERSONAL_FILES] = {
 		[PERSONAL_CONF] = { g_get_user_config_dir, "posthorn/posthorn.conf" },
 		[PERSONAL_DATA] = { g_get_user_data_dir, "posthorn" },
+		[PERSONAL_SPOOL] = { g_get_user_data_dir, "posthorn-spool" }, /* conf_spool.h */
 		[PERSONAL_PROGRAM] = { g_get_home_dir, ".local/bin/posthorn" },
 		[PERSONAL_UNIT] = { g_get_user_config_dir, "systemd/user/" UNIT },
 		[PERSONAL_AUTOSTART] = { g_get_user_config_dir, "autostart/posthorn.desktop" },
@@ -302,8 +303,8 @@ static enum fail check_changes(bool is_forced, struct failure *why)
 		return FAIL_NONE;
 	return fail_with(
 		why, FAIL_LATER,
-		"nothing was removed, because some changes may be only on this laptop; start it (%s), go online "
-		"and repeat this, or add --force to lose them",
+		"nothing was removed, because some changes may be only on this laptop; repeat this while it is online and "
+		"running (%s), or add --force to lose them",
 		called_start());
 }
 

@@ -148,6 +148,7 @@ static enum fail write_conf(struct machine *m, struct failure *why)
 		c.name = c.name ? c.name : laptop_name(&m->arena);
 		c.listeners = laptop_listeners(&m->arena);
 		c.data = progname_is_personal() ? personal_path(PERSONAL_DATA) : NULL;
+		c.holds_all_in_turn = c.data && !o->thin; /* a full node syncs nothing else until it has all */
 	} else {
 		c.https = is_free(TLS_PORT);
 		c.http = is_free(HTTP_PORT);
@@ -626,6 +627,9 @@ static bool finish_laptop(struct machine *m)
 				"\nThis laptop fetches all of its users' mail.  On a slow link or a small disk, make it thin:\n"
 				"add the line `hold {}` to %s, and run: %s\n",
 				m->order->conf_path, called_restart());
+		if (m->order->token)
+			(void)printf(
+				"\nThe mail is being fetched.  Stay online until webmail says that it is up to date.\n");
 		laptop_print_settings(m->conf, users, laptop_web_url(m->conf, &m->arena));
 	}
 	json_decref(self);

@@ -65,7 +65,7 @@ static void put_steps(const struct download_texts *t, const json_t *tarballs, st
 			   json_get_string(each, "name"), units_size(json_get_number(each, "bytes")).s);
 	buf_printf(out, "</ul><li>%s<li>%s</ol><p>%s<p><code>", t->terminal, t->join, t->upgrade);
 	download_put_setup(tarballs, out);
-	buf_printf(out, "</code><p>%s", t->other_systems);
+	buf_printf(out, "</code><p>%s<p><a href=/mail/>Webmail</a>", t->other_systems);
 }
 
 static void make_page(struct node *, struct page_answer *out)

@@ -50,7 +50,7 @@ class Download(unittest.TestCase):
         for other in "posthorn-1.9.0-x86_64.tar.gz", "posthorn-2<b>-x86_64.tar.gz", "posthorn-3-x86_64.tar.gz.part":
             (self.folder / other).touch()
         status, page = self.get("/download/")
-        self.assertEqual((status, page.count(b"<a ")), (200, 1))
+        self.assertEqual((status, page.count(b" download>")), (200, 1))
         self.assertIn(f"<a href='{TARBALL}'".encode(), page)
         self.assertIn("für Ihren Laptop".encode(), self.get("/download/", **{"Accept-Language": "de-CH"})[1])
         self.assertEqual(self.begin("/download").headers["Location"], "/download/")

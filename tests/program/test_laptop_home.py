@@ -18,6 +18,7 @@ from program.test_setup_laptop import invite
 from support.dav import event
 from support.internet import Outside
 from support.systemd_host import new_machine
+from support.thin_case import append
 
 LOGIN = {"Authorization": "Basic " + base64.b64encode(f"{ADA}:{PASSWORDS[ADA]}".encode()).decode()}
 EVENT = f"/dav/calendars/{ADA}/default/trip.ics"
@@ -67,7 +68,7 @@ class Home:
         return json.loads(self.run("status", "--json", code=None))
 
     def files(self):
-        return {str(path.relative_to(self.folder)) for path in self.folder.rglob("*") if path.is_file()}
+        return {str(path.relative_to(self.folder)) for path in self.folder.rglob("*") if path.is_file() or "posthorn" in path.name}
 
 
 @unittest.skipUnless(os.geteuid() == 0, "needs root, to become another user")
@@ -108,6 +109,28 @@ class InAHome(unittest.TestCase):
         self.assertEqual([request(port, "GET", path) for path in ("/metrics", EVENT, "/.well-known/jmap")], [403, 401, 401])
         self.assertEqual((self.home.folder / ".local/share/posthorn").stat().st_mode & 0o077, 0)
         self.assertNotEqual(Home(self).join(self.north), port)
+
+    def test_it_gets_all_mail_in_turn_and_a_login_outlasts_a_restart(self):
+        append(self.north, message("large", "text\r\n" * 400_000), "Junk")
+        port = self.home.join(self.north)
+        self.assertTrue(json.loads(self.home.run("laptop", "status", "--json", ADA))["thin"])
+        until(lambda: self.home.run("laptop", "status", ADA),
+              lambda: "state: synchronized" in self.home.run("laptop", "status", ADA))
+        self.north.stop()
+        self.assertIn("large", self.home.run("search", ADA, "body:text in:junk"))
+
+        def post(path, cookie="", **asked):
+            client = http.client.HTTPConnection("127.0.0.1", port, timeout=CLIENT_S)
+            self.addCleanup(client.close)
+            client.request("POST", f"/api/{path}", json.dumps(asked), {
+                "Content-Type": "application/json", "Origin": f"http://127.0.0.1:{port}", "Cookie": cookie})
+            return client.getresponse()
+
+        kept, ended = (post("login", user=ADA, password=PASSWORDS[ADA]).headers["Set-Cookie"].split(";")[0] for _ in "12")
+        post("logout", ended)
+        self.home.run("stop")
+        self.home.run("setup")
+        self.assertEqual(["user" in json.load(post("me", cookie)) for cookie in (kept, ended)], [True, False])
 
     def test_another_download_replaces_the_program_unless_it_is_older(self):
         self.home.join(self.north)

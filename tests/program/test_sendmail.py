@@ -361,6 +361,7 @@ class InCluster(unittest.TestCase):
 
 @as_root
 class NameService(unittest.TestCase):
+    @unittest.skipIf("POSTHORN_IS_STATIC" in os.environ, "the portable program reads only /etc/passwd (docs/install.md)")
     def test_the_confined_node_knows_an_account_of_systemd(self):
         if refusal := namespaces.refusal():
             self.skipTest(refusal)

@@ -31,6 +31,7 @@ function Unreachable(): JSX.Element {
   return (
     <div class="unreachable" role="alert">
       <strong>{t('{host} is not responding.', { host: location.hostname })}</strong> {t('Retrying automatically.')}
+      {me.get()?.laptop && ` ${t('To start Posthorn on this laptop, run “posthorn setup” in a terminal.')}`}
       {elsewhere.length > 0 && ` ${t('You can log in to another node with the same password:')} `}
       {elsewhere.map((url) => (
         <a key={url} href={url}>

@@ -13,21 +13,26 @@ static enum fail check_allowed(struct node_host *h, const char *name, struct fai
 	struct directory *d = h->directory(h);
 	struct directory_user user;
 	struct directory_node node;
+	struct buf names;
+	enum fail f = FAIL_NONE;
 	unsigned n = 0;
 
+	buf_init(&names, SIZE_MAX);
 	if (directory_user(d, view_str(name), &user))
 		for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
-			n += directory_node_at(d, i, &node) && !node.left &&
-			     record_has(node.record, "grant", user.name);
+			if (directory_node_at(d, i, &node) && !node.left && record_has(node.record, "grant", user.name))
+				buf_printf(&names, "%s%.*s", n++ > 0 ? ", " : "", VIEW_FMT(node.name));
 	directory_unref(&d);
 	conf_unref(&conf);
 	if (!is_allowed)
-		return fail_with(why, FAIL_REFUSED,
-				 "only an administrator can add a laptop, unless own_laptops is yes");
-	if (n >= OWN_LAPTOPS_MAX)
-		return fail_with(why, FAIL_REFUSED,
-				 "the user has %u laptops already; an administrator can remove one, or add another", n);
-	return FAIL_NONE;
+		f = fail_with(why, FAIL_REFUSED, "only an administrator can add a laptop, unless own_laptops is yes");
+	else if (n >= OWN_LAPTOPS_MAX)
+		f = fail_with(
+			why, FAIL_REFUSED,
+			"this account has %u laptops already (%.*s); ask an administrator to remove one that is not in use",
+			n, VIEW_FMT(buf_view(&names)));
+	buf_finish(&names);
+	return f;
 }
 
 static int run_laptop_invite(struct command_ctx *ctx, const struct command_args *args)

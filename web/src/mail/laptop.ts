@@ -43,9 +43,12 @@ function isLinked(status?: LaptopStatus): boolean {
   return status?.state === 'synchronizing' || status?.state === 'synchronized';
 }
 
-/* True on a laptop that is known to have no link to a server. */
-export function isLaptopOffline(): boolean {
-  return laptopStatus.get() !== undefined && !isLinked(laptopStatus.get());
+/* What to say once a message is submitted.  A laptop only hands it to a server, and its link may have died unnoticed. */
+export function sentText(): string {
+  if (!me.get()?.laptop) return t('Sent.');
+  return isLinked(laptopStatus.get())
+    ? t('The message is on its way to the server.')
+    : t('The message will be sent when this laptop is connected.');
 }
 
 /* `hold list` reads whole folders, so it runs only if its result may have changed. */

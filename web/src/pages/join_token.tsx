@@ -44,6 +44,7 @@ export function JoinLaptop({ token: { command, download } }: { token: JoinToken 
       )}
       <Copyable text={command} label={t('the command')} secret />
       <p class="quiet">{t('The command is valid for an hour and for one laptop. Whoever has it can copy the mail.')}</p>
+      {download && <p class="quiet">{t('If the download takes longer, create a new command afterwards.')}</p>}
     </div>
   );
 }

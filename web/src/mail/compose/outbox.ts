@@ -15,7 +15,7 @@ import { utcTime } from '../../time.ts';
 import { setUndo } from '../actions.ts';
 import { loadIdentities } from '../identities.ts';
 import { call, callSet } from '../jmap.ts';
-import { isLaptopOffline } from '../laptop.ts';
+import { sentText } from '../laptop.ts';
 import { showUnconfirmedCancel } from '../queued.ts';
 import type { Id, SetResponse } from '../types.ts';
 import { findOriginal, markAnswered, unmarkAnswered } from './answered.ts';
@@ -148,9 +148,7 @@ function offerUndo(draft: Draft, finished: Promise<Answered | undefined>): void 
     }
   }
 
-  const outcome = isLaptopOffline() ? t('The message will be sent when this laptop is connected.') : t('Sent.');
-
-  showToast(until ? t('Scheduled: the message stays in Outbox until {time}.', { time: date(until) }) : outcome, {
+  showToast(until ? t('Scheduled: the message stays in Outbox until {time}.', { time: date(until) }) : sentText(), {
     name: t('Undo'),
     work: undo,
     validMs: HOLD_S * 1000,

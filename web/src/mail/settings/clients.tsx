@@ -9,6 +9,8 @@ import { Await, Page, Section } from '../../page.tsx';
 import { AppPasswords } from '../../pages/app_passwords.tsx';
 import { OwnLaptop } from '../../pages/join_token.tsx';
 
+const LAPTOP_SETUP = 'posthorn setup';
+
 interface Server {
   protocol: string;
   hostname: string;
@@ -69,14 +71,22 @@ function Servers({ user, servers }: { user: string; servers: Server[] }): JSX.El
   );
 }
 
-export function MailClients({ person: { user, own_laptops } }: { person: Me }): JSX.Element {
+export function MailClients({ person: { user, laptop, own_laptops } }: { person: Me }): JSX.Element {
   const servers = useQuery(useCallback(() => findServers(user), [user]));
 
   return (
     <Page title={t('Mail clients')} lead={t('How to read and write your mail on a phone or computer.')}>
       <AppPasswords user={user} />
       <Section title={t('Server settings')}>
-        <Await of={servers}>{(found) => <Servers user={user} servers={found} />}</Await>
+        {laptop ? (
+          <p class="card">
+            {rich('To see the settings for a mail client on this laptop, run {command} in a terminal.', {
+              command: <code>{LAPTOP_SETUP}</code>,
+            })}
+          </p>
+        ) : (
+          <Await of={servers}>{(found) => <Servers user={user} servers={found} />}</Await>
+        )}
       </Section>
       {own_laptops && <OwnLaptop user={user} />}
     </Page>

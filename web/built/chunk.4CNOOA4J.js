@@ -1,1 +1,0 @@
-import{h as u,p as f}from"./chunk.4TP5XTBN.js";import{d as a,f as c}from"./chunk.4KLMDKWC.js";function g(r){let[t,o]=a({});return c(()=>{let s=!0,n=!1;async function i(){n=!1;try{let e=await r();s&&o({load:r,result:e})}catch(e){n=u.get(),s&&o({load:r,error:f(e)})}}let l=u.subscribe(e=>n&&!e&&i());return i(),()=>{s=!1,l()}},[r]),t.load===r?[t.result,t.error]:[]}export{g as a};

@@ -1,3 +1,0 @@
-import{e as o,i as a,m as d}from"./chunk.IBICA3SL.js";var l=/\u2066([^\u2069]*)\u2069/;function c(n){return o==="en"?n:`⁦${n}⁩`}function g(n){return n.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g,t=>Date.parse(t)?d(t):t)}var r;async function x(){r??=await import("./node_catalogue.HJTIOCGV.js").then(({loadTranslator:n})=>n()).catch(()=>{})}function m(n,t=""){return g(r?.(n)??[r?.(t),c(n)].filter(Boolean).join(": "))}function h(n,t="",s=i=>i){function i(e){let u=r?.(e);return u?`${u}.`:o==="en"?s(e):[r?.(t)?.concat("."),e&&a("The server reports: {text}",{text:c(s(e))})].join(" ").trim()}return g(n.split(`
-`).map(i).join(`
-`))}export{l as a,c as b,x as c,m as d,h as e};

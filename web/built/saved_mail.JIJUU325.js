@@ -1,0 +1,1 @@
+import{b as a,c as b,d as c,e as d,f as e,g as f,h as g,i as h}from"./chunk.JVAQLJJV.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZIGGR5XA.js";import"./chunk.O6CTGQ4G.js";export{g as answerCalls,a as emailState,c as forgetBody,d as forgetEmail,f as saveBlob,e as saveResponses,h as savedBlob,b as savingError};

@@ -1,1 +1,0 @@
-import{b as a,c as b,d as c,e as d,f as e,g as f,h as g,i as h}from"./chunk.KK5SSCVI.js";import"./chunk.4KLMDKWC.js";import"./chunk.IBICA3SL.js";import"./chunk.O6CTGQ4G.js";export{g as answerCalls,a as emailState,c as forgetBody,d as forgetEmail,f as saveBlob,e as saveResponses,h as savedBlob,b as savingError};

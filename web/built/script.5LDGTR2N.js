@@ -1,0 +1,1 @@
+import{c as a,d as b,e as c,f as d}from"./chunk.LMKFBFT4.js";import"./chunk.HFJECMED.js";import"./chunk.7G2PIXXO.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZIGGR5XA.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.6IV7IIFM.js";import"./chunk.4TP5XTBN.js";import"./chunk.4TWQYRYO.js";import"./chunk.4KLMDKWC.js";import"./chunk.IBICA3SL.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,0 +1,1 @@
+import{a,b,c}from"./chunk.KGDQWP7O.js";import"./chunk.CUAW3QJK.js";import"./chunk.C6GH3RGH.js";import"./chunk.HFJECMED.js";import"./chunk.7G2PIXXO.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZIGGR5XA.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

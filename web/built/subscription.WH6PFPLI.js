@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.KFSKRXZT.js";import"./chunk.QLVEUEUT.js";import"./chunk.IMKJGSTI.js";import"./chunk.4TP5XTBN.js";import"./chunk.4TWQYRYO.js";import"./chunk.4KLMDKWC.js";import"./chunk.IBICA3SL.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

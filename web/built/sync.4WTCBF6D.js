@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HIUPQSID.js";import"./chunk.KK5SSCVI.js";import"./chunk.UOKB76DY.js";import"./chunk.B6MWMLGK.js";import"./chunk.SOQUFMSK.js";import"./chunk.IMKJGSTI.js";import"./chunk.4TP5XTBN.js";import"./chunk.4TWQYRYO.js";import"./chunk.4KLMDKWC.js";import"./chunk.IBICA3SL.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};

@@ -1,0 +1,1 @@
+import{a,b,c}from"./chunk.OCFSPLWB.js";import"./chunk.JVAQLJJV.js";import"./chunk.7FSYCWTP.js";import"./chunk.SKA57QB7.js";import"./chunk.SOQUFMSK.js";import"./chunk.C6GH3RGH.js";import"./chunk.HFJECMED.js";import"./chunk.7G2PIXXO.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZIGGR5XA.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
