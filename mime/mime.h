@@ -81,7 +81,8 @@ void mime_join_blanks(struct buf *text, size_t start);
 /* Appends the values of all fields of that name, decoded and folded, with a LF behind each.  No name: all fields, with
  * their names. */
 void mime_header_values(struct view header, struct view field, struct buf *out);
-/* Does any text part (decoded, as UTF-8, folded) contain `folded`?  BODY of SEARCH; TEXT is this or the next. */
+/* Does any text part (decoded, as UTF-8, folded) contain `folded`?  BODY of SEARCH; TEXT is this or the next.
+ * Both skip noise (noise.h). */
 bool mime_text_contains(struct view message, const struct summary *s, struct view folded);
 /* Does any header, the message's own or that of a part, contain `folded`? */
 bool mime_headers_contain(struct view message, const struct summary *s, struct view folded);

@@ -9,6 +9,7 @@
 #include "mime/field.h"
 #include "mime/html.h"
 #include "mime/isolated.h"
+#include "mime/noise.h"
 #include "mime/param.h"
 #include "mime/scan.h"
 #include "mime/summary.h"
@@ -158,7 +159,9 @@ static bool read_header(struct view header, struct text_reader *r)
 		fold_visible_values(header, &text);
 	else
 		mime_header_values(header, VIEW_NONE, &text);
+	r->is_last_chunk = true;
 	enough = r->take(r, &text);
+	r->is_last_chunk = false;
 	buf_finish(&text);
 	return enough;
 }
@@ -260,6 +263,22 @@ static bool read_decoded(struct view body, enum part_encoding encoding, struct v
 	buf_finish(&d.window);
 	buf_finish(&d.octets);
 	html_decoding_finish(&html);
+	return enough;
+}
+
+bool text_reader_fold_ascii(struct text_reader *r, struct view text)
+{
+	bool enough = false;
+	struct buf window;
+
+	buf_init(&window, SIZE_MAX);
+	for (; text.len > 0 && !enough; text = view_from(text, PIECE_LEN)) {
+		text_fold_utf8(view_sub(text, 0, PIECE_LEN), &window);
+		r->is_last_chunk = text.len <= PIECE_LEN;
+		enough = r->take(r, &window);
+	}
+	r->is_last_chunk = false;
+	buf_finish(&window);
 	return enough;
 }
 
@@ -367,28 +386,41 @@ bool headers_read(struct view message, const struct summary *s, struct text_read
 struct finder {
 	struct text_reader reader;
 	struct view folded;
+	bool skips_noise;
 };
 
-/* Searches what was folded, and keeps as much of its end as may begin a match. */
+/* The index gives up on a message with such a run, so the two cannot disagree about it. */
+#define UNFINISHED_MAX (2 * NOISE_UNBROKEN_MAX)
+
+/* Searches what was folded, and keeps as much of its end as may begin a match, or is still to be judged as noise. */
 static bool find(struct text_reader *r, struct buf *window)
 {
-	struct view folded = ((struct finder *)r)->folded;
+	const struct finder *f = (struct finder *)r;
+	size_t len = f->skips_noise && !r->is_last_chunk ? noise_finished_len(buf_view(window)) : window->len;
 
-	if (view_search(buf_view(window), 0, folded) != SIZE_MAX)
+	if (window->len - len > UNFINISHED_MAX)
+		len = window->len;
+	if (f->skips_noise)
+		(void)noise_blank(window, len);
+	if (view_search(view_sub(buf_view(window), 0, len), 0, f->folded) != SIZE_MAX)
 		return true;
-	if (window->len >= folded.len)
-		buf_consume(window, window->len - (folded.len - 1));
+	if (len >= f->folded.len)
+		buf_consume(window, len - (f->folded.len - 1));
 	return false;
 }
 
 static bool find_ascii(struct text_reader *r, struct view text)
 {
-	return text_ascii_contains(text, ((struct finder *)r)->folded);
+	const struct finder *f = (struct finder *)r;
+
+	return text_ascii_contains(text, f->folded) && (!f->skips_noise || text_reader_fold_ascii(r, text));
 }
 
 static struct finder finder_of(struct view folded)
 {
-	return (struct finder){ { find, find_ascii, view_is_ascii(folded), .keeps_max = folded.len }, folded };
+	return (struct finder){ { find, find_ascii, view_is_ascii(folded), .keeps_max = folded.len + UNFINISHED_MAX },
+				folded,
+				!noise_is_searched(folded) };
 }
 
 bool mime_text_contains(struct view message, const struct summary *s, struct view folded)

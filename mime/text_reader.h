@@ -15,12 +15,14 @@ struct text_reader {
 	bool visible_only;  /* of headers, read only the addresses, the subject and file names */
 	size_t keeps_max;   /* most bytes that `take` leaves in the window */
 	bool ambiguous;     /* out: a reader with the opposite `ascii` may have been given other text */
-	bool is_last_chunk; /* set by texts_read for `take`: the text ends with this chunk */
+	bool is_last_chunk; /* set for `take`: the text ends with this chunk */
 };
 
 /* Read the text parts, and the headers of all parts, respectively.  True if the reader asked to stop. */
 bool texts_read(struct view message, const struct summary *s, struct text_reader *r);
 bool headers_read(struct view message, const struct summary *s, struct text_reader *r);
+/* For take_ascii: folds the text, and gives it to `take`. */
+bool text_reader_fold_ascii(struct text_reader *r, struct view text);
 
 /* As mime_text_contains and mime_headers_contain, but without accents (accents.h), and with `visible_only`. */
 bool visible_text_contains(struct view message, const struct summary *s, struct view stripped);

@@ -57,6 +57,8 @@ struct search_question {
 		struct view folded;       /* folded by mime_fold; must pass search_text_is_indexable */
 		bool in_headers, in_body; /* where to look: in one or both */
 		bool is_loose;            /* as in struct query_term */
+		bool in_summary;          /* of the headers, only the summary texts are searched */
+		struct view field;        /* or only this field, unless it is empty */
 		struct search_uids may;   /* out: the indexed messages that may contain the text */
 		struct search_uids sure;  /* out: those of them that are known to contain it */
 	} *texts;

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/regex', 'objstore', 'mailbox', 'mime', 'mime/summary_check.h',
-  'mime/param.h', 'mime/parse_task.h', 'mime/scan.h', 'mime/summary.h', 'mime/text_reader.h']
+  'mime/noise.h', 'mime/param.h', 'mime/parse_task.h', 'mime/scan.h', 'mime/summary.h', 'mime/text_reader.h']
 public = ['extract.h', 'index.h', 'pattern.h', 'query.h', 'syntax.h']
 
 search = static_library('search',

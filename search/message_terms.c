@@ -2,6 +2,8 @@
 
 #include "lib/base/limits.h"
 #include "mime/accents.h"
+#include "mime/field.h"
+#include "mime/noise.h"
 #include "mime/text.h"
 #include "mime/text_reader.h"
 #include "search/term_set.h"
@@ -9,9 +11,7 @@
 
 #include "lib/base/banned.h"
 
-#define UNBROKEN_MAX (256u << 10) /* bytes of text without a separator; ours */
-#define PIECE_LEN    65536u       /* bytes of ASCII that are folded at a time */
-#define ASCII_END    0x80u
+#define ASCII_END 0x80u
 
 struct collector {
 	struct text_reader reader;         /* first: it is cast back */
@@ -19,6 +19,7 @@ struct collector {
 	uint8_t characters[UINT8_MAX + 1]; /* the places of each byte */
 	uint8_t place, loose_place;        /* of the text that is being read; 0: none */
 	const atomic_bool *stop;
+	bool keeps_noise, has_noise; /* the former: it is cut into tokens as other text is */
 	bool has_given_up;
 };
 
@@ -75,18 +76,29 @@ static bool gives_up(struct collector *c)
 	return c->has_given_up;
 }
 
-static bool collect(struct collector *c, struct view folded)
+static void add_signal(struct collector *c, struct buf *text, size_t len, uint8_t places)
 {
+	if (places != 0 && !c->keeps_noise && noise_blank(text, len)) {
+		add_tagged(c, TAG_NOISE, VIEW(""), places);
+		c->has_noise = true;
+	}
+	add_text(c, view_sub(buf_view(text), 0, len), places);
+}
+
+/* Takes the first `len` bytes, and may overwrite them. */
+static bool collect(struct collector *c, struct buf *text, size_t len)
+{
+	const struct view folded = view_sub(buf_view(text), 0, len);
 	struct buf loose;
 
-	buf_init(&loose, folded.len);
+	buf_init(&loose, len);
 	if (!view_is_ascii(folded))
 		buf_put(&loose, folded);
 	if (accents_strip(&loose)) {
-		add_text(c, folded, c->place);
-		add_text(c, buf_view(&loose), c->loose_place);
+		add_signal(c, text, len, c->place);
+		add_signal(c, &loose, loose.len, c->loose_place);
 	} else {
-		add_text(c, folded, c->place | c->loose_place);
+		add_signal(c, text, len, c->place | c->loose_place);
 	}
 	buf_finish(&loose);
 	return gives_up(c);
@@ -96,38 +108,25 @@ static bool collect(struct collector *c, struct view folded)
 
 static bool take_header(struct text_reader *r, struct buf *window)
 {
-	return collect((struct collector *)r, buf_view(window));
+	return collect((struct collector *)r, window, window->len);
 }
 
-/* Leaves an unfinished word in the window. */
+/* Leaves an unfinished word or run in the window. */
 static bool take_chunk(struct text_reader *r, struct buf *window)
 {
 	struct collector *c = (struct collector *)r;
-	size_t len = window->len;
+	const size_t len = r->is_last_chunk ? window->len : noise_finished_len(buf_view(window));
 
-	while (!r->is_last_chunk && len > 0 && !terms_is_separator(window->at[len - 1]))
-		len--;
-	c->has_given_up |= window->len - len > UNBROKEN_MAX;
-	if (len > 0 && !collect(c, view_of(window->at, len)))
+	c->has_given_up |= window->len - len > NOISE_UNBROKEN_MAX;
+	if (len > 0 && !collect(c, window, len))
 		buf_consume(window, len);
 	return c->has_given_up;
 }
 
 static bool take_ascii(struct text_reader *r, struct view text)
 {
-	bool stops = false;
-	struct buf window;
-
 	r->ambiguous |= text_is_unsure(text);
-	buf_init(&window, SIZE_MAX);
-	for (; text.len > 0 && !stops; text = view_from(text, PIECE_LEN)) {
-		text_fold_utf8(view_sub(text, 0, PIECE_LEN), &window);
-		r->is_last_chunk = text.len <= PIECE_LEN;
-		stops = take_chunk(r, &window);
-	}
-	r->is_last_chunk = false;
-	buf_finish(&window);
-	return stops;
+	return text_reader_fold_ascii(r, text);
 }
 
 static void set_places(struct collector *c, uint8_t place, uint8_t loose_place)
@@ -136,26 +135,60 @@ static void set_places(struct collector *c, uint8_t place, uint8_t loose_place)
 	c->loose_place = loose_place;
 }
 
-/* SUBJECT, FROM and similar keys are matched against the summary texts. */
-static void collect_headers(struct collector *c, const struct parsed_message *m, const struct summary *summary)
+/* HEADER finds any string in noise, and so has to read the messages that have some in that field. */
+static void name_noisy_fields(struct collector *c, struct view header)
+{
+	struct buf text;
+	struct field f;
+
+	buf_init(&text, SIZE_MAX);
+	for (size_t at = 0; field_next(header, &at, &f); buf_clear(&text)) {
+		mime_header_values(f.whole, f.name, &text);
+		(void)accents_strip(&text); /* that only lengthens runs */
+		if (!noise_blank(&text, text.len))
+			continue;
+		buf_clear(&text);
+		text_fold_utf8(f.name, &text);
+		add_tagged(c, TAG_NOISE, view_sub(buf_view(&text), 0, WORD_LEN_MAX), IN_OTHER_HEADER);
+	}
+	buf_finish(&text);
+}
+
+/* SUBJECT, FROM and similar keys are matched against these, with their noise. */
+static void collect_summary_texts(struct collector *c, const struct parsed_message *m)
 {
 	struct summary_texts texts;
+	struct buf text;
 
+	if (summary_texts_open(buf_view(&m->texts), &texts) != FAIL_NONE)
+		return;
+	set_places(c, IN_OTHER_HEADER, IN_OTHER_HEADER);
+	c->keeps_noise = true;
+	buf_init(&text, SIZE_MAX);
+	for (unsigned i = 0; i < SUMMARY_TEXTS; i++, buf_clear(&text)) {
+		buf_put(&text, texts.text[i]);
+		(void)collect(c, &text, text.len);
+	}
+	buf_finish(&text);
+	c->keeps_noise = false;
+}
+
+static void collect_headers(struct collector *c, const struct parsed_message *m, const struct summary *summary)
+{
 	c->reader = (struct text_reader){ .take = take_header };
 	set_places(c, IN_HEADER, IN_OTHER_HEADER);
 	(void)headers_read(m->bytes, summary, &c->reader);
 	c->reader.visible_only = true;
 	set_places(c, 0, IN_VISIBLE_HEADER);
 	(void)headers_read(m->bytes, summary, &c->reader);
-	set_places(c, IN_OTHER_HEADER, IN_OTHER_HEADER);
-	if (summary_texts_open(buf_view(&m->texts), &texts) == FAIL_NONE)
-		for (unsigned i = 0; i < SUMMARY_TEXTS; i++)
-			(void)collect(c, texts.text[i]);
+	if (c->has_noise)
+		name_noisy_fields(c, header_of_message(view_sub(m->bytes, 0, MIME_HEADER_MAX)));
+	collect_summary_texts(c, m);
 }
 
 static void collect_body(struct collector *c, const struct parsed_message *m, const struct summary *summary)
 {
-	c->reader = (struct text_reader){ take_chunk, take_ascii, .ascii = true, .keeps_max = UNBROKEN_MAX };
+	c->reader = (struct text_reader){ take_chunk, take_ascii, .ascii = true, .keeps_max = NOISE_UNBROKEN_MAX };
 	set_places(c, IN_BODY, IN_LOOSE_BODY);
 	if (texts_read(m->bytes, summary, &c->reader) || !c->reader.ambiguous)
 		return;

@@ -157,6 +157,9 @@ void query_fill_question(const struct query *q, struct arena *arena, struct sear
 					(struct search_text){ .folded = term->folded,
 							      .in_headers = op != QUERY_BODY,
 							      .is_loose = term->is_loose,
+							      .in_summary = op == QUERY_SUMMARY,
+							      .field =
+								      op == QUERY_HEADER ? q->nodes[i].name : VIEW_NONE,
 							      .in_body = op == QUERY_BODY || op == QUERY_TEXT };
 		}
 }

@@ -24,7 +24,7 @@
 #include "lib/age/cipher.h"
 #include "search/segment.h"
 
-#define SEGMENT_VERSION      "6"
+#define SEGMENT_VERSION      "7"
 #define SEGMENT_MAGIC        "PHSEARC" SEGMENT_VERSION
 #define SEGMENT_MAGIC_SEALED "PHSEALS" SEGMENT_VERSION
 #define SEGMENT_HEAD_LEN     32u

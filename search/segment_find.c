@@ -3,6 +3,7 @@
  * A message must have each token of the text (terms.h).  The first token may be the end of a longer one in the message,
  * and the last may be the start of one.  So only the first needs a scan of the whole dictionary. */
 #include "lib/base/mem.h"
+#include "mime/noise.h"
 #include "search/index.h"
 #include "search/postings.h"
 #include "search/segment_file.h"
@@ -56,7 +57,8 @@ static uint32_t bound_of(const struct term_pattern *p, uint8_t pad)
 static bool add_entry(struct term_lookup *l, const struct segment_entry *e, uint8_t *verdicts)
 {
 	const uint8_t places = e->term.at[e->term.len - 1];
-	const bool proves = (places & l->proving_places) && e->term.at[0] != TAG_UNINDEXED;
+	const bool proves =
+		(places & l->proving_places) && e->term.at[0] != TAG_UNINDEXED && e->term.at[0] != TAG_NOISE;
 
 	if (!(places & l->places))
 		return true;
@@ -166,6 +168,18 @@ static void find_text(struct term_lookup *l, struct view folded, uint8_t *out)
 	add_matches(l, (struct term_pattern){ TAG_UNINDEXED, VIEW(""), true, true }, out);
 }
 
+/* Noise is not indexed, so the messages in whose noise the text would be found have to be read. */
+static void add_noisy(struct term_lookup *l, const struct search_text *text, uint8_t *out)
+{
+	uint8_t name[WORD_LEN_MAX];
+	size_t len = 0;
+
+	for (; len < text->field.len && len < sizeof(name) && text->field.at[len] < 0x80; len++)
+		name[len] = ascii_lower(text->field.at[len]);
+	if (text->in_body ? noise_is_searched(text->folded) : !text->in_summary)
+		add_matches(l, (struct term_pattern){ TAG_NOISE, view_of(name, len), .at_start = true }, out);
+}
+
 static void choose_places(struct term_lookup *l, const struct search_text *text)
 {
 	if (text->in_body)
@@ -189,6 +203,7 @@ enum fail segment_find(struct segment *s, const struct search_text *text, uint8_
 	buf_init(&l.lists, SIZE_MAX);
 	choose_places(&l, text);
 	find_text(&l, text->folded, out);
+	add_noisy(&l, text, out);
 	buf_finish(&l.terms);
 	buf_finish(&l.lists);
 	mem_free(l.numbers);

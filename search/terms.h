@@ -7,6 +7,9 @@
  *     ideographs     a run of ideographs and kana                                     each two adjacent characters
  *     a character    one non-blank ASCII character, also within a word                that character
  *
+ * Noise (mime/noise.h) has no tokens.  A term of TAG_NOISE says that a message has some, and another names each field
+ * of its header that has some.
+ *
  * A search string is cut likewise.  If it is one word, then exactly the words that contain it prove a match.  Codes
  * are cut into *grams*, because each would otherwise lengthen the dictionary that searches scan.
  *
@@ -20,7 +23,7 @@
 #define WORD_LEN_MAX 64u /* bytes; ours */
 
 /* Tags sort before all words. */
-enum term_tag { TAG_NONE, TAG_UNINDEXED, TAG_CHARACTER, TAG_GRAM };
+enum term_tag { TAG_NONE, TAG_UNINDEXED, TAG_NOISE, TAG_CHARACTER, TAG_GRAM };
 
 /* Where a message has a term.  Loose text is without accents (mime/accents.h). */
 enum term_place {

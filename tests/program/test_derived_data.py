@@ -77,7 +77,7 @@ class DerivedData(unittest.TestCase):
         self.node, envelopes = site.members[0], [line.encode() for line in site.expected["envelopes"]]
         self.wait_for_index(3)
         segments = (self.node.data / "search").glob("*/*-*")
-        self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC6"] * 2)
+        self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC7"] * 2)
         self.assertEqual({path.name for path in (self.node.data / "summaries").iterdir()},
                          {"mark", "records", "data.mdb", "lock.mdb"})
         self.assertEqual(self.summarized(), {PURGED, KEPT, BOBS})

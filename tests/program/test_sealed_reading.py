@@ -48,7 +48,7 @@ class SealedCase(unittest.TestCase):
     def status(self):
         return json.loads(self.node.cli("status", "--json", check=False).stdout)
 
-    def wait_for_index(self, messages, magic=b"PHSEALS6"):
+    def wait_for_index(self, messages, magic=b"PHSEALS7"):
         until(lambda: f"{messages} messages are indexed: {self.status()['search_index']}, {self.segments()}",
               lambda: self.status()["search_index"] == {"messages": messages, "indexed": messages}
               and set(self.segments().values()) == {magic})
@@ -74,7 +74,7 @@ class Index(SealedCase):
     def test_it_is_encrypted_made_after_a_login_and_follows_the_key(self):
         node = self.node
         node.deliver(message("old"))
-        self.wait_for_index(1, b"PHSEARC6")
+        self.wait_for_index(1, b"PHSEARC7")
         seal(node, ADA)
         until("the plain mail is erased", lambda: "plaintext-erased" in node.log())
         self.wait_for_index(1)
@@ -104,7 +104,7 @@ class Index(SealedCase):
         self.wait_for_index(3)
         self.assertEqual(self.search(WORD), [uid])
         node.cli("seal", "off", ADA, "--password-stdin", given=node.users[ADA] + "\n")
-        self.wait_for_index(3, b"PHSEARC6")
+        self.wait_for_index(3, b"PHSEARC7")
         self.assertEqual(self.search(WORD), [uid])
 
 

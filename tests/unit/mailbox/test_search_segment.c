@@ -231,11 +231,100 @@ static void a_long_message_has_all_its_text(void **state)
 	}
 }
 
+#define TOKEN "q7wceo1xv9bn3mk5lp2zd8fh4gj6sa0rtyu1io3pa5sd7fg9hj2kl4zx6cv8bn0m"
+
+static void noise_hides_only_short_strings_and_only_from_body_and_text(void **)
+{
+	static const struct {
+		const char *text, *field;
+		bool in_body, in_summary;
+		uint8_t verdict;
+	} rows[] = {
+		{ "ceo", NULL, true, false, VERDICT_ABSENT },
+		{ "unsubscribe", NULL, true, false, VERDICT_PROVEN },
+		{ "offer", NULL, true, false, VERDICT_PROVEN },
+		{ "click.example.com", NULL, true, false, VERDICT_POSSIBLE },
+		{ "unsubscribe/" TOKEN, NULL, true, false, VERDICT_POSSIBLE },
+		{ "1xv9bn3mk5lp", NULL, true, false, VERDICT_POSSIBLE },
+		{ "ceo", "DKIM-Signature", false, false, VERDICT_POSSIBLE },
+		{ "ceo", "List-Id", false, false, VERDICT_ABSENT },
+		{ "1xv9bn3mk5lp", NULL, false, true, VERDICT_ABSENT },
+	};
+	struct parsed_message m;
+	struct summary summary;
+	struct segment *s;
+
+	parsed_message_init(&m, VIEW("Subject: news\r\nList-Id: <news.example.com>\r\nDKIM-Signature: b=" TOKEN
+				     "\r\n\r\nhttps://click.example.com/unsubscribe/" TOKEN "/offer\r\n"));
+	assert_int_equal(summary_open(buf_view(&m.summary), &summary), FAIL_NONE);
+	s = indexed_message(m.bytes);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const struct view text = view_str(rows[i].text);
+
+		assert_int_equal(
+			indexed_verdict(
+				s, (struct search_text){ text, true, rows[i].in_body, .in_summary = rows[i].in_summary,
+							 .field = view_str(rows[i].field ? rows[i].field : "") }),
+			rows[i].verdict);
+		if (rows[i].in_body)
+			assert_int_equal(mime_text_contains(m.bytes, &summary, text),
+					 rows[i].verdict != VERDICT_ABSENT);
+	}
+	segment_close(&s);
+	parsed_message_finish(&m);
+}
+
+/* The index and a search see the text in many chunks, which end anywhere in a run. */
+static void noise_is_the_same_however_it_is_cut(void **state)
+{
+	static const char *const types[] = { "plain", "plain; charset=utf-8", "html; charset=utf-8" };
+	struct rng *rng = &((struct test *)*state)->rng.rng;
+
+	for (unsigned round = 0; round < 3; round++) {
+		struct parsed_message m;
+		struct summary summary;
+		struct segment *s;
+		struct buf b;
+
+		buf_init(&b, SIZE_MAX);
+		buf_printf(&b, "Content-Type: text/%s\r\n\r\n", types[round]);
+		while (b.len < 70000) {
+			for (uint64_t n = rng_below(rng, 200); n > 0; n--)
+				buf_putc(&b, (uint8_t)"abcdefghijklmnopqrstuvwxyz0123456789/-"[rng_below(rng, 38)]);
+			buf_puts(&b, round > 0 && rng_below(rng, 2) ? "é" : " ");
+		}
+		parsed_message_init(&m, buf_view(&b));
+		assert_int_equal(summary_open(buf_view(&m.summary), &summary), FAIL_NONE);
+		s = indexed_message(m.bytes);
+		for (unsigned i = 0; i < 120; i++) {
+			const size_t at = i % 2 ? 100 + rng_below(rng, 69000)
+						: 16384 * (1 + i / 2 % 4) - 30 + rng_below(rng, 120);
+			const struct view text = view_sub(m.bytes, at, 3 + rng_below(rng, 16));
+
+			if (view_is_ascii(text))
+				indexed_check(s, m.bytes, &summary, text);
+			if (view_is_ascii(text) && text.len >= 12 && view_find(text, 0, ' ') == text.len &&
+			    view_find(text, 0, '7') < text.len)
+				assert_true(mime_text_contains(m.bytes, &summary, text));
+		}
+		segment_close(&s);
+		parsed_message_finish(&m);
+		buf_finish(&b);
+	}
+}
+
 static void put_pieces(struct rng *rng, struct buf *out, uint64_t n)
 {
-	static const char *const pieces[] = { "a",  "B",  "7", " ", "-",           "\t",
-					      "é",  "e",  "ø", "’", "'",           "\u00ad",
-					      "猫", "が", "ก", "д", "aaaaaaaaaaa", "กกกกกกกกกกกกกกกกกกกก" };
+	static const char *const pieces[] = { "a",           "B",
+					      "7",           " ",
+					      "-",           "\t",
+					      "é",           "e",
+					      "ø",           "’",
+					      "'",           "\u00ad",
+					      "猫",          "が",
+					      "ก",           "д",
+					      "aaaaaaaaaaa", "กกกกกกกกกกกกกกกกกกกก",
+					      "/",           "x9y8z7w6v5u4t3s2r1q0abcdefgh+" };
 
 	while (n-- > 0)
 		buf_puts(out, pieces[rng_below(rng, sizeof(pieces) / sizeof(*pieces))]);
@@ -363,6 +452,8 @@ int main(void)
 		{ "damage_to_an_encrypted_segment_is_noticed", damage_is_noticed, setup_sealed, teardown },
 		cmocka_unit_test_setup_teardown(an_encrypted_segment_opens_only_with_its_key, setup_sealed, teardown),
 		cmocka_unit_test_setup_teardown(verdicts_agree_with_reading_the_message, setup, teardown),
+		cmocka_unit_test(noise_hides_only_short_strings_and_only_from_body_and_text),
+		cmocka_unit_test_setup_teardown(noise_is_the_same_however_it_is_cut, setup, teardown),
 		cmocka_unit_test(nobody_knows_the_order_of_a_set),
 	};
 
