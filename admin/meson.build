@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailau
   'objstore', 'mailbox', 'mime', 'mime/scan.h', 'mime/param.h', 'search', 'msgtrace', 'reports',
   'replicate', 'replicate/cluster', 'replicate/erasure', 'filter/sieve', 'filter/score', 'sendmail', 'imapd/utf7.h', 'queue',
   'queue/outbound/change.h', 'queue/outbound/late_mail.h', 'queue/outbound/port_check.h', 'queue/outbound/queue_trace.h',
-  'jmapd', 'jmapd/body.h',
+  'jmapd',
   'jmapd/ids.h', 'jmapd/preferences_read.h', 'conf', 'backup', 'import/sources', 'import', 'services/system',
   'services/credentials', 'services/ldap', 'services/dns', 'services/bucket', 'ical', 'groupware', 'import/engine']
 public = ['audit/audit.h', 'audit/entry.h', 'audit/words.h',

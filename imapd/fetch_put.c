@@ -332,13 +332,12 @@ static struct view first_characters(struct view utf8, size_t max)
 
 static enum fail find_preview(struct reading *r, struct view *out, struct failure *why)
 {
-	struct outline outline;
 	struct summary summary;
 	struct view excerpt;
 	enum fail fail;
 
-	if (session_cached_outline(r->session, r->message, &outline)) {
-		*out = first_characters(outline.preview, PREVIEW_MAX);
+	if (session_cached_preview(r->session, r->message, out)) {
+		*out = first_characters(*out, PREVIEW_MAX);
 		return FAIL_NONE;
 	}
 	*out = VIEW("");

@@ -177,6 +177,7 @@ bool session_cached_summary(struct imap_session *s, const struct message *m, str
 bool session_cached_texts(struct imap_session *s, const struct message *m, struct summary_texts *out);
 /* The same of its ordering (mime/ordering.h). */
 bool session_cached_ordering(struct imap_session *s, const struct message *m, struct ordering *out);
+bool session_cached_preview(struct imap_session *s, const struct message *m, struct view *out);
 /* The same of its outline, which only a thin node has. */
 bool session_cached_outline(struct imap_session *s, const struct message *m, struct outline *out);
 /* The same of a header that has all its fields of these names. */

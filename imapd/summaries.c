@@ -3,6 +3,7 @@
 #include "mailbox/forms.h"
 #include "mime/cache_address.h"
 #include "mime/header_digest.h"
+#include "mime/listing.h"
 
 #include "lib/base/banned.h"
 
@@ -59,6 +60,21 @@ bool session_cached_outline(struct imap_session *s, const struct message *m, str
 
 	return source_has_remote_bodies(s->host->source(s->host)) && get_cached(s, m, CACHED_OUTLINE, &octets) &&
 	       outline_open(octets, out) == FAIL_NONE && out->size == m->size;
+}
+
+bool session_cached_preview(struct imap_session *s, const struct message *m, struct view *out)
+{
+	struct listing listing;
+	struct outline outline;
+	struct view octets;
+
+	if (get_cached(s, m, CACHED_LISTING, &octets) && listing_open(octets, &listing))
+		*out = listing.preview;
+	else if (session_cached_outline(s, m, &outline))
+		*out = outline.preview;
+	else
+		return false;
+	return true;
 }
 
 bool session_cached_fields(struct imap_session *s, const struct message *m, const struct view *names, size_t n,

@@ -68,37 +68,15 @@ static json_t *put_size(struct piece *p)
 	return json_integer((json_int_t)structure_decoded_len(&p->body->scan, p->entity));
 }
 
-/* Decodes a parameter value with encoded words, or in the extended form "utf-8''%e2%82%ac" (RFC 2231 4). */
-static json_t *put_decoded(struct piece *p, struct view value, bool is_extended)
-{
-	struct buf text;
-	json_t *j;
-
-	buf_init(&text, SIZE_MAX);
-	param_to_utf8(value, is_extended, &p->arena, &text);
-	j = json_of_text(buf_view(&text));
-	buf_finish(&text);
-	return j;
-}
-
-/* The file name, from Content-Disposition or the legacy Content-Type parameter. */
 static json_t *put_name(struct piece *p)
 {
-	const struct {
-		const struct typed *place;
-		struct view name;
-	} places[] = { { &p->disposition, VIEW("filename*") },
-		       { &p->disposition, VIEW("filename") },
-		       { &p->entity->type, VIEW("name*") },
-		       { &p->entity->type, VIEW("name") } };
+	struct buf name;
+	json_t *j;
 
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		const struct view value = param_get(places[i].place, places[i].name);
-
-		if (value.len > 0)
-			return put_decoded(p, value, i % 2 == 0);
-	}
-	return json_null();
+	buf_init(&name, SIZE_MAX);
+	j = part_put_file_name(p->entity, &name) ? json_of_text(buf_view(&name)) : json_null();
+	buf_finish(&name);
+	return j;
 }
 
 static json_t *put_is_program(struct piece *p)
@@ -262,16 +240,6 @@ static json_t *describe(const struct body *b, const struct entity *e)
 
 /* All parts. ------------------------------------------------------------------------------------------------------- */
 
-static const struct entity *first_in(const struct entity *e)
-{
-	return e->kind == ENTITY_MULTIPART && e->size > 1 ? e + 1 : NULL;
-}
-
-static const struct entity *next_in(const struct entity *whole, const struct entity *e)
-{
-	return e + e->size < whole + whole->size ? e + e->size : NULL;
-}
-
 static json_t *put_structure(const struct body *b, const struct entity *e)
 {
 	json_t *j = describe(b, e), *parts;
@@ -279,7 +247,7 @@ static json_t *put_structure(const struct body *b, const struct entity *e)
 	if (e->kind != ENTITY_MULTIPART)
 		return j;
 	parts = json_array();
-	for (const struct entity *in = first_in(e); in; in = next_in(e, in))
+	for (const struct entity *in = part_first_in(e); in; in = part_next_in(e, in))
 		(void)json_array_append_new(parts, put_structure(b, in));
 	(void)json_object_set_new(j, "subParts", parts);
 	return j;
@@ -292,121 +260,18 @@ json_t *body_structure(const struct body *b)
 
 /* textBody, htmlBody and attachments. ------------------------------------------------------------------------------ */
 
-enum kind { KIND_PLAIN, KIND_HTML, KIND_MEDIA, KIND_FILE };
-
-static enum kind kind_of(const struct entity *e)
-{
-	if (view_equal_nocase(e->type.type, VIEW("text"))) {
-		if (view_equal_nocase(e->type.subtype, VIEW("plain")))
-			return KIND_PLAIN;
-		return view_equal_nocase(e->type.subtype, VIEW("html")) ? KIND_HTML : KIND_FILE;
-	}
-	return view_equal_nocase(e->type.type, VIEW("image")) || view_equal_nocase(e->type.type, VIEW("audio")) ||
-			       view_equal_nocase(e->type.type, VIEW("video"))
-		       ? KIND_MEDIA
-		       : KIND_FILE;
-}
-
-struct place {
-	struct view inside; /* subtype of the enclosing multipart; empty: none */
-	bool is_first;
-	bool in_alternative; /* at any depth */
-	unsigned lists;      /* BODY_TEXT, BODY_HTML, less the list that another alternative serves */
-};
-
-/* True if the part is displayed inline, not as an attachment. */
-static bool is_read(const struct body *b, const struct entity *e, const struct place *at)
-{
-	json_t *name;
-	struct piece p;
-	bool read;
-
-	if (kind_of(e) == KIND_FILE)
-		return false;
-	part_init(&p, b, e);
-	name = put_name(&p);
-	read = !view_equal_nocase(p.disposition.type, VIEW("attachment")) &&
-	       (at->is_first ||
-		(!view_equal_nocase(at->inside, VIEW("related")) && (kind_of(e) == KIND_MEDIA || json_is_null(name))));
-	json_decref(name);
-	arena_finish(&p.arena);
-	return read;
-}
-
-static uint8_t *lists_of(const struct body *b, const struct entity *e)
-{
-	return &b->lists[e - b->scan.at];
-}
-
-static void add_leaf(struct body *b, const struct entity *e, struct place *at)
-{
-	const enum kind kind = kind_of(e);
-	const unsigned own = kind == KIND_PLAIN ? BODY_TEXT : kind == KIND_HTML ? BODY_HTML : 0;
-	unsigned lists;
-
-	if (!is_read(b, e, at)) {
-		lists = 0;
-	} else if (view_equal_nocase(at->inside, VIEW("alternative"))) {
-		lists = own;
-	} else {
-		if (at->in_alternative && own)
-			at->lists &= own;
-		lists = at->lists;
-	}
-	if (lists == 0 || (kind == KIND_MEDIA && lists != (BODY_TEXT | BODY_HTML)))
-		lists |= BODY_ATTACHED;
-	*lists_of(b, e) = (uint8_t)lists;
-}
-
-/* If an alternative has parts for only one of textBody and htmlBody, adds them to both. */
-static void share(const struct body *b, const struct entity *whole)
-{
-	unsigned there = 0;
-
-	for (size_t i = 1; i < whole->size; i++)
-		there |= *lists_of(b, whole + i) & (BODY_TEXT | BODY_HTML);
-	for (size_t i = 1; i < whole->size; i++)
-		if (*lists_of(b, whole + i) & there && there != (BODY_TEXT | BODY_HTML))
-			*lists_of(b, whole + i) |= BODY_TEXT | BODY_HTML;
-}
-
-static void add_parts(struct body *b, const struct entity *whole, unsigned lists, bool in_alternative)
-{
-	const bool alternative = view_equal_nocase(whole->type.subtype, VIEW("alternative"));
-	struct place at = { whole->type.subtype, true, in_alternative || alternative, lists };
-
-	for (const struct entity *e = first_in(whole); e; e = next_in(whole, e), at.is_first = false)
-		if (e->kind == ENTITY_MULTIPART)
-			add_parts(b, e, at.lists, at.in_alternative);
-		else
-			add_leaf(b, e, &at);
-	if (alternative && lists == (BODY_TEXT | BODY_HTML))
-		share(b, whole);
-}
-
-static void assign_lists(struct body *b)
-{
-	struct place alone = { VIEW_NONE, true, false, BODY_TEXT | BODY_HTML };
-
-	b->lists = mem_zalloc(b->scan.n);
-	if (b->scan.at[0].kind == ENTITY_MULTIPART)
-		add_parts(b, &b->scan.at[0], alone.lists, false);
-	else
-		add_leaf(b, &b->scan.at[0], &alone);
-}
-
 void body_init(struct body *b, struct view message, struct view blob_id, const json_t *wanted)
 {
 	*b = (struct body){ .blob_id = blob_id, .properties = wanted };
 	scan_init(&b->scan, message, SCAN_ALL);
-	assign_lists(b);
+	b->lists = part_lists_create(&b->scan);
 }
 
 void body_init_outline(struct body *b, const struct outline *o, struct view blob_id, const json_t *wanted)
 {
 	*b = (struct body){ .blob_id = blob_id, .properties = wanted };
 	(void)outline_scan(o, &b->scan);
-	assign_lists(b);
+	b->lists = part_lists_create(&b->scan);
 }
 
 void body_finish(struct body *b)
@@ -428,37 +293,6 @@ json_t *body_list(const struct body *b, enum body_list list)
 		if (b->lists[i] & list)
 			(void)json_array_append_new(all, describe(b, &b->scan.at[i]));
 	return all;
-}
-
-bool body_has_attachment(const struct body *b)
-{
-	bool found = false;
-
-	for (size_t i = 0; i < b->scan.n && !found; i++) {
-		struct piece p;
-
-		if (!(b->lists[i] & BODY_ATTACHED))
-			continue;
-		part_init(&p, b, &b->scan.at[i]);
-		found = !view_equal_nocase(p.disposition.type, VIEW("inline"));
-		arena_finish(&p.arena);
-	}
-	return found;
-}
-
-void body_put_folded_names(const struct body *b, struct buf *out)
-{
-	for (size_t i = 0; i < b->scan.n; i++) {
-		struct piece p;
-		json_t *name;
-
-		part_init(&p, b, &b->scan.at[i]);
-		name = put_name(&p);
-		if (json_is_string(name) && mime_fold(VIEW("utf-8"), text_of_json(name), out) == FAIL_NONE)
-			buf_putc(out, '\n');
-		json_decref(name);
-		arena_finish(&p.arena);
-	}
 }
 
 /* Content. --------------------------------------------------------------------------------------------------------- */
@@ -489,7 +323,7 @@ static json_t *put_value(const struct entity *e, struct view raw, size_t max)
 	buf_init(&text, SIZE_MAX);
 	buf_init(&lines, SIZE_MAX);
 	known = body_decode(e, raw, &octets);
-	if (kind_of(e) == KIND_HTML)
+	if (view_equal_nocase(e->type.subtype, VIEW("html")))
 		charset = html_charset(charset, buf_view(&octets));
 	text_to_utf8(charset, buf_view(&octets), &text);
 	known &= parse_substitutes() == substitutes;

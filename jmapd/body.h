@@ -4,14 +4,7 @@
 
 #include "jmapd/ids.h"
 #include "mime/outline.h"
-#include "mime/scan.h"
-
-/* The lists that a part appears in. */
-enum body_list {
-	BODY_TEXT = 1,     /* textBody */
-	BODY_HTML = 2,     /* htmlBody */
-	BODY_ATTACHED = 4, /* attachments */
-};
+#include "mime/part_lists.h"
 
 struct body {
 	struct scan scan;
@@ -31,10 +24,6 @@ json_t *body_structure(const struct body *b);
 /* Returns the EmailBodyPart of one entity of the scan. */
 json_t *body_part(const struct body *b, size_t entity);
 json_t *body_list(const struct body *b, enum body_list list);
-/* True if there is an attachment whose disposition is not inline. */
-bool body_has_attachment(const struct body *b);
-/* Appends the file name of each part that has one, as mime_fold returns it, and a LF after each. */
-void body_put_folded_names(const struct body *b, struct buf *out);
 /* Appends a range of the message, which an outline lacks.  False: it cannot be read. */
 typedef bool body_reader(void *ctx, uint32_t at, uint32_t len, struct buf *out);
 /* Returns {partId: {value, isEncodingProblem, isTruncated}} for the text parts in `lists` (0: all text parts).  Each

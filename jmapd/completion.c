@@ -189,7 +189,7 @@ static void add_recipients(struct jmap_host *h, const struct mail_copy *copy, st
 	struct failure why;
 
 	buf_clear(&r->texts);
-	h->read_texts(h, copy, &r->texts);
+	h->read_cached(h, copy, CACHED_TEXTS, &r->texts);
 	if (summary_texts_open(buf_view(&r->texts), &texts) != FAIL_NONE)
 		return; /* a thin node lacks the message */
 	r->has_new = false;

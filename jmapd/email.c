@@ -7,6 +7,8 @@
 #include "jmapd/overview.h"
 #include "jmapd/sender_checks.h"
 #include "jmapd/snoozed.h"
+#include "mime/header_digest.h"
+#include "mime/listing.h"
 #include "mime/mime.h"
 
 #include "lib/base/banned.h"
@@ -144,6 +146,7 @@ struct reading {
 	bool is_listing; /* a damaged Email gets a stand-in, and one that is not stored here lacks what cannot be read
 			  */
 	bool lacks;
+	struct buf digest, listing; /* from the summary cache, once they are asked for */
 };
 
 /* Checks the arguments of Email/get and Email/parse, whether or not an Email will need them.  False: the call has
@@ -204,6 +207,8 @@ static bool read_octets(struct call *c, const struct email *e, struct reading *r
 
 static void finish_reading(struct reading *r)
 {
+	buf_finish(&r->digest);
+	buf_finish(&r->listing);
 	if (!r->done)
 		return;
 	body_finish(&r->body);
@@ -317,7 +322,7 @@ static json_t *put_read(struct call *c, struct reading *r, const char *property)
 	if (strcmp(property, "attachments") == 0)
 		return body_list(&r->body, BODY_ATTACHED);
 	if (strcmp(property, "hasAttachment") == 0)
-		return json_boolean(body_has_attachment(&r->body));
+		return json_boolean(part_lists_have_attachment(&r->body.scan, r->body.lists));
 	if (strcmp(property, "preview") == 0)
 		return put_preview(r);
 	if (strcmp(property, "bodyValues") == 0)
@@ -325,10 +330,40 @@ static json_t *put_read(struct call *c, struct reading *r, const char *property)
 	return sender_check_property(c, r->header, property);
 }
 
+static struct view read_cached(struct call *c, const struct email *e, enum cached_kind kind, struct buf *value)
+{
+	if (value->max == 0) {
+		buf_init(value, SIZE_MAX);
+		c->host->read_cached(c->host, e->copies, kind, value);
+	}
+	return buf_view(value);
+}
+
+/* Returns a property that lists show.  NULL: the message has to be read for it. */
+static json_t *put_cached(struct call *c, const struct email *e, struct reading *r, const char *property)
+{
+	const bool is_preview = strcmp(property, "preview") == 0;
+	struct header_property name;
+	struct listing listing;
+	struct view header;
+	json_t *j = NULL;
+
+	if (is_preview || strcmp(property, "hasAttachment") == 0) {
+		if (listing_open(read_cached(c, e, CACHED_LISTING, &r->listing), &listing))
+			j = is_preview ? json_of_text(listing.preview) : json_boolean(listing.has_attachment);
+	} else if (!r->done && header_property_parse(property, &name) &&
+		   header_digest_covers(read_cached(c, e, CACHED_HEADER, &r->digest), &name.field, 1, &header)) {
+		(void)header_property_get(header, property, &j);
+	}
+	return j;
+}
+
 static void put_property(struct call *c, const struct email *e, struct reading *r, const char *property, json_t *out)
 {
 	json_t *j = put_known(c, e, property);
 
+	if (!j && !c->error)
+		j = put_cached(c, e, r, property);
 	if (!j && !c->error && read_octets(c, e, r))
 		j = put_read(c, r, property);
 	if (j)

@@ -329,14 +329,38 @@ static bool run(struct call *c, struct query *q, struct querying *out)
 	return !c->error;
 }
 
+/* Returns the mailbox whose Emails are all that the filter asks for; or NULL. */
+static const struct email_index_mailbox *find_listed_mailbox(struct call *c)
+{
+	const json_t *filter = json_object_get(c->args, "filter");
+
+	return json_object_size(filter) == 1 ? call_find_mailbox(c, text_of_json(json_object_get(filter, "inMailbox")))
+					     : NULL;
+}
+
+static size_t count_results(struct call *c, const struct query *q, const struct email_index_mailbox *box)
+{
+	if (!q->collapses)
+		return box->emails;
+	email_index_build_threads(c->mails);
+	return box->threads;
+}
+
 void email_query(struct call *c)
 {
+	const bool wants_total = call_flag(c, "calculateTotal", false);
+	const struct email_index_mailbox *box;
 	struct query q = { .collapses = call_flag(c, "collapseThreads", false), .most = call_query_limit(c) };
 	struct querying answer;
 
 	if (c->error || !read_order(c, &q.order) || !call_mails(c))
 		return;
+	box = wants_total ? find_listed_mailbox(c) : NULL;
+	if (wants_total && !box)
+		q.most = SIZE_MAX;
 	if (run(c, &q, &answer)) {
+		if (box && q.n == q.most)
+			answer.n_unlisted = count_results(c, &q, box) - q.n;
 		call_query_many(c, &answer);
 		(void)json_object_set_new(c->out, "collapseThreads", json_boolean(q.collapses));
 		if (q.is_incomplete)

@@ -3,6 +3,7 @@
 #include "jmapd/overview.h"
 #include "jmapd/query_terms.h"
 #include "mime/accents.h"
+#include "mime/listing.h"
 #include "search/query.h"
 
 #include "lib/base/banned.h"
@@ -35,7 +36,7 @@ struct filter {
 	/* The current Email, and the data read for it so far. */
 	const struct email *email;
 	struct overview overview;
-	struct buf texts, summary;
+	struct buf texts, summary, listing;
 	bool has_overview, has_sought_text, has_texts;
 };
 
@@ -80,7 +81,7 @@ static enum fail email_texts(void *ctx, struct summary_texts *out, struct failur
 	(void)why;
 	if (!f->has_texts) {
 		buf_clear(&f->texts);
-		f->call->host->read_texts(f->call->host, &f->email->copies[0], &f->texts);
+		f->call->host->read_cached(f->call->host, &f->email->copies[0], CACHED_TEXTS, &f->texts);
 		f->has_texts = true;
 		if (f->texts.len == 0) {
 			overview_fail_if_unavailable(f->call, f->email->copies);
@@ -323,18 +324,30 @@ static bool read_header(struct filter *f, struct query_node *node, struct test *
 	       read_words(f, node, t, json_array_get(want, 1));
 }
 
-static bool has_attachment(struct filter *f, const struct test *t, const struct email *e)
+/* False: the Email cannot be read. */
+static bool read_listing(struct filter *f, struct listing *out)
 {
+	struct jmap_host *h = f->call->host;
 	struct body body;
-	bool has;
 
-	(void)e;
+	if (f->listing.len == 0)
+		h->read_cached(h, f->email->copies, CACHED_LISTING, &f->listing);
+	if (listing_open(buf_view(&f->listing), out))
+		return true;
 	if (!read_overview(f, false))
 		return false;
 	overview_parse(&f->overview, VIEW(""), NULL, &body);
-	has = body_has_attachment(&body);
+	buf_clear(&f->listing);
+	listing_put(&body.scan, VIEW(""), &f->listing);
 	body_finish(&body);
-	return has == t->number;
+	return listing_open(buf_view(&f->listing), out);
+}
+
+static bool has_attachment(struct filter *f, const struct test *t, const struct email *)
+{
+	struct listing listing;
+
+	return read_listing(f, &listing) && listing.has_attachment == t->number;
 }
 
 /* The terms stay out of the node, because the index does not have names that RFC 2231 encodes. */
@@ -345,23 +358,14 @@ static bool read_file_name(struct filter *f, struct query_node *node, struct tes
 	return true;
 }
 
-static bool has_file_name(struct filter *f, const struct test *t, const struct email *e)
+static bool has_file_name(struct filter *f, const struct test *t, const struct email *)
 {
-	struct body body;
-	struct buf names;
-	bool has;
+	struct listing listing;
+	bool has = read_listing(f, &listing) && listing.file_names.len > 0 &&
+		   (!t->pattern || pattern_matches(&f->query.work, t->pattern, listing.file_names));
 
-	(void)e;
-	if (!read_overview(f, false))
-		return false;
-	overview_parse(&f->overview, VIEW(""), NULL, &body);
-	buf_init(&names, SIZE_MAX);
-	body_put_folded_names(&body, &names);
-	has = names.len > 0 && (!t->pattern || pattern_matches(&f->query.work, t->pattern, buf_view(&names)));
 	for (unsigned i = 0; i < t->n_terms && has; i++)
-		has = accents_ignored_contains(buf_view(&names), t->terms[i].folded);
-	buf_finish(&names);
-	body_finish(&body);
+		has = accents_ignored_contains(listing.file_names, t->terms[i].folded);
 	return has;
 }
 
@@ -412,6 +416,7 @@ bool filter_matches(struct filter *f, const struct email *e)
 
 	f->email = e;
 	f->has_overview = f->has_sought_text = f->has_texts = false;
+	buf_clear(&f->listing);
 	is_match = query_matches(&f->query, &m);
 	if (f->query.work.patterns > 0)
 		check_pattern_limits(f);
@@ -643,6 +648,7 @@ struct filter *filter_create(struct call *c, const json_t *json)
 	overview_init(&f->overview);
 	buf_init(&f->texts, SIZE_MAX);
 	buf_init(&f->summary, SIZE_MAX);
+	buf_init(&f->listing, SIZE_MAX);
 	query_init(&f->query, UINT_MAX);
 	if (!read_filter(f, 0, json, 0)) {
 		filter_destroy(&f);
@@ -666,6 +672,7 @@ void filter_destroy(struct filter **at)
 	overview_finish(&f->overview);
 	buf_finish(&f->texts);
 	buf_finish(&f->summary);
+	buf_finish(&f->listing);
 	query_finish(&f->query);
 	arena_finish(&f->arena);
 	mem_free(f);

@@ -16,6 +16,7 @@
 #include "mailbox/directory.h"
 #include "mailbox/op.h"
 #include "mailbox/quota.h"
+#include "mime/cache.h"
 #include "search/index.h"
 
 struct auth_record;
@@ -68,10 +69,8 @@ struct jmap_host {
 	struct directory *(*directory)(struct jmap_host *h);
 	/* Queries the account's search index. */
 	void (*ask_index)(struct jmap_host *h, struct search_question *q);
-	/* Appends the summary texts of an Email (mime/mime.h); nothing if it is missing on this node. */
-	void (*read_texts)(struct jmap_host *h, const struct mail_copy *c, struct buf *out);
-	/* Appends the outline of an Email (mime/outline.h), if the cache has it. */
-	void (*read_outline)(struct jmap_host *h, const struct mail_copy *c, struct buf *out);
+	/* Appends that value of an Email, if the summary cache has it.  CACHED_TEXTS are built if the Email is here. */
+	void (*read_cached)(struct jmap_host *h, const struct mail_copy *c, enum cached_kind kind, struct buf *out);
 	/* On a thin node: asks other nodes for outlines, and keeps those that come. */
 	void (*fetch_outlines)(struct jmap_host *h, struct outline_request *r);
 	/* Submits the message.  The user's other requests may run meanwhile. */

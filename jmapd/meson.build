@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mime', 'search', 'filter/sieve/compose.h',
   'filter/score/fraud_clues.h', 'filter/score/lookalike.h', 'filter/score/score.h',
   'mime/address.h', 'mime/date.h', 'mime/html.h', 'mime/html_names.h',
-  'mime/param.h', 'mime/preview.h', 'mime/scan.h', 'mime/structure.h',
+  'mime/param.h', 'mime/part_lists.h', 'mime/preview.h', 'mime/scan.h', 'mime/structure.h',
   'mime/transfer.h', 'mime/words.h', 'queue/answer.h', 'queue/entry.h', 'queue/route.h',
   'smtpd/submit.h', 'lib/mailauth/auth_record.h']
 public = ['email_index.h', 'jmapd.h', 'push_store.h']

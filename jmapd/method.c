@@ -125,8 +125,7 @@ size_t call_query_limit(struct call *c)
 	const json_int_t from = position ? json_integer_value(position) : 0;
 	size_t end;
 
-	if (from < 0 || call_arg(c, "anchor", JSON_STRING) || call_flag(c, "calculateTotal", false) ||
-	    ckd_add(&end, from, limit))
+	if (from < 0 || call_arg(c, "anchor", JSON_STRING) || ckd_add(&end, from, limit))
 		return SIZE_MAX;
 	return end;
 }
@@ -164,7 +163,7 @@ void call_query_many(struct call *c, const struct querying *q)
 	(void)json_object_set_new(c->out, "position", json_integer((json_int_t)begin));
 	(void)json_object_set_new(c->out, "ids", part);
 	if (call_flag(c, "calculateTotal", false))
-		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)q->n));
+		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)(q->n + q->n_unlisted)));
 }
 
 void call_query_changes(struct call *c, const struct querying *q, json_t *removed)

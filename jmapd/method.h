@@ -112,9 +112,10 @@ struct querying {
 	 * calculated. */
 	bool (*has_moved)(const void *ctx, size_t i);
 	const void *ctx;
+	size_t n_unlisted; /* results after the `n` that were needed; they count in the total */
 };
 void call_query_many(struct call *c, const struct querying *q);
-/* Returns how many leading results the query needs; SIZE_MAX if it needs all. */
+/* Returns how many leading results the query needs, apart from its total; SIZE_MAX if it needs all. */
 size_t call_query_limit(struct call *c);
 
 /* X/queryChanges (5.6): returns a reference to the state sinceQueryState.  NULL: the call has failed. */

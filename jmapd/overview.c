@@ -22,7 +22,7 @@ static bool read_outline(struct jmap_host *h, const struct mail_copy *c, struct 
 	buf_clear(&o->bytes);
 	o->is_locked = false;
 	if (source_has_remote_bodies(h->source))
-		h->read_outline(h, c, &o->bytes);
+		h->read_cached(h, c, CACHED_OUTLINE, &o->bytes);
 	o->is_outline = outline_open(buf_view(&o->bytes), &o->outline) == FAIL_NONE && o->outline.size == c->size;
 	return o->is_outline;
 }

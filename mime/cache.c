@@ -11,9 +11,9 @@
  * it maps.  So the mark says how far the files may be trusted.  It is durable before the first write that it speaks
  * for:
  *
- *  (C1) "PHC8 clean SIZE SECONDS NANOSECONDS": synced and closed, with data.mdb of that size and time of change.  If they
+ *  (C1) "PHC9 clean SIZE SECONDS NANOSECONDS": synced and closed, with data.mdb of that size and time of change.  If they
  *       still agree, the files are as they were.
- *  (C2) "PHC8 open BOOT": open, or left open, under that boot of the machine.  If it still runs, no power cut came between,
+ *  (C2) "PHC9 open BOOT": open, or left open, under that boot of the machine.  If it still runs, no power cut came between,
  *       but the process died of something: the pages are checked first (cache_check.h).
  *  (C3) Anything else: the files are removed.
  *
@@ -671,7 +671,7 @@ static int replace_record(struct writing *w, uint64_t name, struct view value, s
 
 static struct view value_of(const struct summary_entry *e, enum cached_kind kind)
 {
-	return (struct view[CACHED_KINDS]){ e->summary, e->texts, e->ordering, e->outline, e->header }[kind];
+	return (struct view[CACHED_KINDS]){ e->summary, e->texts, e->ordering, e->outline, e->header, e->listing }[kind];
 }
 
 /* The blobs of w->entries differ. */

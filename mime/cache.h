@@ -21,7 +21,7 @@ void summary_cache_close(struct summary_cache **c);
 unsigned summary_cache_generation(struct summary_cache *c);
 
 /* The values of an entry.  These numbers are stored. */
-enum cached_kind { CACHED_SUMMARY, CACHED_TEXTS, CACHED_ORDERING, CACHED_OUTLINE, CACHED_HEADER, CACHED_KINDS };
+enum cached_kind { CACHED_SUMMARY, CACHED_TEXTS, CACHED_ORDERING, CACHED_OUTLINE, CACHED_HEADER, CACHED_LISTING, CACHED_KINDS };
 
 struct summary_entry {
 	struct oid blob;
@@ -29,6 +29,7 @@ struct summary_entry {
 	struct view ordering;       /* as ordering_build does; what has no octets is not put */
 	struct view outline;        /* as outline_build does; only on a thin node, or with a bucket */
 	struct view header;         /* as header_digest_build does */
+	struct view listing;        /* as listing_build does */
 };
 
 /* Removes the entries of `blobs`, and leaves none of their text in any file.  The cost does not depend on other entries.

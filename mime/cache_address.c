@@ -47,7 +47,8 @@ bool cache_address_copy(const struct cache_address *a, struct summary_cache *c, 
 
 bool cache_address_prepare(const struct cache_address *a, struct summary_entry *e, struct arena *arena)
 {
-	struct view *const values[CACHED_KINDS] = { &e->summary, &e->texts, &e->ordering, &e->outline, &e->header };
+	struct view *const values[CACHED_KINDS] = { &e->summary, &e->texts,  &e->ordering,
+						    &e->outline, &e->header, &e->listing };
 
 	if (a->is_sealed && !a->key)
 		return false;

@@ -10,7 +10,7 @@
 
 #include "lib/base/banned.h"
 
-#define VERSION     "PHC8"
+#define VERSION     "PHC9"
 #define BOOT_ID_LEN 36u
 
 static const char *const names[] = { "mark", "mark.new", "records", "data.mdb", "lock.mdb" };

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox']
 public = ['accents.h', 'base64.h', 'cache.h', 'cache_address.h', 'convert.h', 'encode.h', 'excerpt.h', 'field.h',
-  'header_digest.h', 'isolation.h', 'lines.h', 'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h', 'summarizer.h', 'text.h',
-  'thread_index.h', 'thread_table.h', 'threader.h', 'url_request.h']
+  'header_digest.h', 'isolation.h', 'lines.h', 'listing.h', 'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h',
+  'summarizer.h', 'text.h', 'thread_index.h', 'thread_table.h', 'threader.h', 'url_request.h']
 
 mime = static_library('mime',
   'accents.c',
@@ -34,8 +34,10 @@ mime = static_library('mime',
   'mapped.c',
   'ordering.c',
   'outline.c',
+  'listing.c',
   'noise.c',
   'param.c',
+  'part_lists.c',
   'pieces.c',
   'preview.c',
   'scan.c',

@@ -20,8 +20,8 @@ struct extract_request {
 
 /* Views into a packet. */
 struct extract {
-	struct view summary, texts, ordering, outline, header; /* as in struct summary_entry */
-	struct view terms;                                     /* a list (terms.h) */
+	struct view summary, texts, ordering, outline, header, listing; /* as in struct summary_entry */
+	struct view terms;                                              /* a list (terms.h) */
 };
 
 /* Parses the message, and appends the packet. */

@@ -54,7 +54,9 @@ static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct 
 	else if (b->draft)
 		segment_draft_add(b->draft, at, fail == FAIL_NONE ? e.terms : TERMS_UNINDEXED);
 	if (fail == FAIL_NONE)
-		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline, e.header };
+		*out = (struct summary_entry){
+			m->blob, e.summary, e.texts, e.ordering, e.outline, e.header, e.listing
+		};
 	return fail == FAIL_NONE;
 }
 

@@ -23,7 +23,7 @@ static bool lacks_summary(const struct feeding *f, const struct message *m)
 	if (address.is_sealed ? !address.key : source_has_remote_bodies(f->source))
 		return false;
 	summary_reader_begin(summarizer_cache(f->ix->summarizer), &reader);
-	lacks = !summary_reader_get(&reader, CACHED_HEADER, &address.id, &value);
+	lacks = !summary_reader_get(&reader, CACHED_LISTING, &address.id, &value);
 	summary_reader_end(&reader);
 	return lacks;
 }

@@ -1,9 +1,11 @@
 #include "admin/search/reader.h"
 
-#include "jmapd/body.h"
 #include "mime/accents.h"
 #include "mime/cache_address.h"
 #include "mime/excerpt.h"
+#include "mime/listing.h"
+#include "mime/outline.h"
+#include "mime/scan.h"
 
 #include "lib/base/banned.h"
 
@@ -129,36 +131,45 @@ static enum query_hint message_hint(void *ctx, unsigned slot)
 	return query_index_hint(&r->question, slot, r->message->uid);
 }
 
-static bool has_file_name(struct search_reader *r, const struct query_node *node, const struct body *body)
+static bool has_file_name(struct search_reader *r, const struct query_node *node, struct view names)
 {
 	const struct typed_condition *c = node->arg;
-	struct buf names;
-	bool has;
 
-	buf_init(&names, SIZE_MAX);
-	body_put_folded_names(body, &names);
-	has = names.len > 0 &&
-	      (node->pattern ? pattern_matches(&r->query->work, node->pattern, buf_view(&names))
-			     : c->folded.len == 0 || accents_ignored_contains(buf_view(&names), c->folded));
-	buf_finish(&names);
-	return has;
+	return names.len > 0 && (node->pattern ? pattern_matches(&r->query->work, node->pattern, names)
+					       : c->folded.len == 0 || accents_ignored_contains(names, c->folded));
+}
+
+static enum fail build_listing(struct search_reader *r, struct buf *out)
+{
+	struct outline outline;
+	struct scan scan;
+
+	if (read_outline(r, &outline))
+		(void)outline_scan(&outline, &scan);
+	else if (read_excerpt(r) == FAIL_NONE)
+		scan_init(&scan, buf_view(&r->excerpt), SCAN_ALL);
+	else
+		return r->lack.class;
+	listing_put(&scan, VIEW(""), out);
+	scan_finish(&scan);
+	return FAIL_NONE;
 }
 
 static enum fail test_parts(struct search_reader *r, const struct query_node *node, bool *match)
 {
 	const struct typed_condition *c = node->arg;
-	struct outline outline;
-	struct body body;
+	struct listing listing;
+	struct buf bytes;
+	enum fail f;
 
-	if (read_outline(r, &outline))
-		body_init_outline(&body, &outline, VIEW(""), NULL);
-	else if (read_excerpt(r) == FAIL_NONE)
-		body_init(&body, buf_view(&r->excerpt), VIEW(""), NULL);
-	else
-		return r->lack.class;
-	*match = c->kind == TYPED_ATTACHMENT ? body_has_attachment(&body) : has_file_name(r, node, &body);
-	body_finish(&body);
-	return FAIL_NONE;
+	buf_init(&bytes, SIZE_MAX);
+	f = read_cached(r, CACHED_LISTING, &bytes) ? FAIL_NONE : build_listing(r, &bytes);
+	if (f == FAIL_NONE)
+		*match = listing_open(buf_view(&bytes), &listing) &&
+			 (c->kind == TYPED_ATTACHMENT ? listing.has_attachment
+						      : has_file_name(r, node, listing.file_names));
+	buf_finish(&bytes);
+	return f;
 }
 
 static enum fail message_test(void *ctx, const struct query_node *node, bool *match, struct failure *why)

@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'objstore'
   'merge', 'replicate', 'replicate/cluster', 'filter/sieve', 'filter/bayes', 'filter/external', 'filter/score', 'helper',
   'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'conf', 'node', 'node/domain_reports', 'reports', 'imapd/utf7.h',
   'mime/address.h', 'mime/date.h', 'msgtrace', 'mime/html.h', 'mime/html_names.h', 'mime/param.h',
-  'mime/scan.h', 'mime/words.h', 'jmapd', 'jmapd/body.h', 'jmapd/header_forms.h', 'jmapd/ids.h', 'sendmail',
+  'mime/part_lists.h', 'mime/scan.h', 'mime/words.h', 'jmapd', 'jmapd/body.h', 'jmapd/header_forms.h', 'jmapd/ids.h', 'sendmail',
   'ical', 'groupware', 'services/system']
 public = ['bayes_schedule.h', 'bayes_train.h', 'callout.h', 'correspondents.h', 'deliver.h', 'delivery_trace.h',
   'filter_health.h', 'holder_call.h', 'inbound.h', 'inbound_dedup.h', 'inject.h', 'known_sender.h', 'pickup.h', 'quota_check.h',

@@ -303,14 +303,9 @@ static void host_fetch_outlines(struct jmap_host *h, struct outline_request *r)
 
 /* Summaries. ------------------------------------------------------------------------------------------------------- */
 
-static void host_read_outline(struct jmap_host *h, const struct mail_copy *c, struct buf *out)
+static void host_read_cached(struct jmap_host *h, const struct mail_copy *c, enum cached_kind kind, struct buf *out)
 {
-	(void)jmap_summaries_read(((struct account_view *)h)->node, h->source->keys, c, CACHED_OUTLINE, out);
-}
-
-static void host_read_texts(struct jmap_host *h, const struct mail_copy *c, struct buf *out)
-{
-	(void)jmap_summaries_read(((struct account_view *)h)->node, h->source->keys, c, CACHED_TEXTS, out);
+	(void)jmap_summaries_read(((struct account_view *)h)->node, h->source->keys, c, kind, out);
 }
 
 static void host_ask_index(struct jmap_host *h, struct search_question *q)
@@ -368,8 +363,7 @@ void jmap_host_init(struct account_view *v, bool is_guest)
 				      .change = host_change,
 				      .directory = host_directory,
 				      .ask_index = host_ask_index,
-				      .read_texts = host_read_texts,
-				      .read_outline = host_read_outline,
+				      .read_cached = host_read_cached,
 				      .fetch_outlines = host_fetch_outlines,
 				      .send = host_send,
 				      .find_auth_record = host_find_auth_record,

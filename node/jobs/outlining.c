@@ -46,7 +46,8 @@ static enum fail note_message(void *ctx, const struct message *m, struct failure
 static enum fail keep_extract(struct outlining *o, const struct unoutlined *u, const struct extract *e,
 			      struct failure *why)
 {
-	const struct summary_entry entry = { u->blob, e->summary, e->texts, e->ordering, e->outline, e->header };
+	const struct summary_entry entry = { u->blob,    e->summary, e->texts,  e->ordering,
+					     e->outline, e->header,  e->listing };
 
 	if (!summarizer_put(o->node->summarizer, &entry, 1))
 		return fail_with(why, FAIL_LATER, "the summary cache cannot be written");

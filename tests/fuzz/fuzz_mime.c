@@ -4,6 +4,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
 #include "mime/header_digest.h"
+#include "mime/listing.h"
 #include "mime/mime.h"
 #include "mime/ordering.h"
 #include "mime/text.h"
@@ -108,6 +109,7 @@ static void use_ordering(struct view message, const struct summary *s, struct bu
 	for (rest = buf_view(out); rest.len > 0; rest = view_from(rest, view_char(rest)), characters++)
 		assert(rest.at[0] >= ' ' && view_char(rest) > 0);
 	assert(characters <= PREVIEW_MAX);
+	(void)listing_open(message, &(struct listing){});
 }
 
 /* A digest gives the same fields as the header. */

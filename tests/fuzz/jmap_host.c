@@ -5,6 +5,8 @@
 #include "lib/mailauth/auth_record.h"
 #include "mailbox/acl_op.h"
 #include "mime/excerpt.h"
+#include "mime/header_digest.h"
+#include "mime/listing.h"
 #include "mime/mime.h"
 #include "mime/ordering.h"
 #include "mime/outline.h"
@@ -254,20 +256,27 @@ static void host_ask_index(struct jmap_host *h, struct search_question *q)
 	q->answered = false;
 }
 
-static void host_read_texts(struct jmap_host *h, const struct mail_copy *c, struct buf *out)
+/* jmapd/ takes a message that is not in the store for one that a thin node lacks.  Half of the others are indexed. */
+static void host_read_cached(struct jmap_host *h, const struct mail_copy *c, enum cached_kind kind, struct buf *out)
 {
-	(void)h;
-	read_derived(c, out, NULL);
-}
-
-/* jmapd/ takes a message that is not in the store for one that a thin node lacks. */
-static void host_read_outline(struct jmap_host *h, const struct mail_copy *c, struct buf *out)
-{
-	struct buf message;
+	const bool is_here = objstore_has(world.store, &c->stored);
+	struct buf message, summary, texts;
 
 	buf_init(&message, SIZE_MAX);
-	if (!objstore_has(world.store, &c->stored) && content_read(h->source, &c->stored, &message, NULL) == FAIL_NONE)
-		(void)outline_build(buf_view(&message), out);
+	buf_init(&summary, SIZE_MAX);
+	buf_init(&texts, SIZE_MAX);
+	if (kind == CACHED_TEXTS) {
+		read_derived(c, out, NULL);
+	} else if (kind == CACHED_OUTLINE) {
+		if (!is_here && content_read(h->source, &c->stored, &message, NULL) == FAIL_NONE)
+			(void)outline_build(buf_view(&message), out);
+	} else if (is_here && c->uid % 2 && content_read(h->source, &c->stored, &message, NULL) == FAIL_NONE) {
+		summary_build(buf_view(&message), &summary, &texts);
+		(kind == CACHED_HEADER ? header_digest_build : listing_build)(buf_view(&message), buf_view(&summary),
+									      out);
+	}
+	buf_finish(&texts);
+	buf_finish(&summary);
 	buf_finish(&message);
 }
 
@@ -560,8 +569,7 @@ void jmap_host_set_up(void)
 							     .change = host_change,
 							     .directory = host_directory,
 							     .ask_index = host_ask_index,
-							     .read_texts = host_read_texts,
-							     .read_outline = host_read_outline,
+							     .read_cached = host_read_cached,
 							     .fetch_outlines = host_fetch_outlines,
 							     .send = host_send,
 							     .find_auth_record = host_find_auth_record,
