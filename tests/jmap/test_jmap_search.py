@@ -67,6 +67,29 @@ class Search(unittest.TestCase):
                         _, (uids,) = client.uid("SEARCH", "CHARSET", "UTF-8", *keys[:-1])
                         self.assertEqual(set(self.query({name: text})), {ids[uid] for uid in uids.decode().split()})
 
+    def test_a_list_from_the_cache_says_what_the_messages_do(self):
+        self.node.deliver(b"Content-Type: multipart/mixed; boundary=b\r\nX-Mailer: m\r\n\r\n--b\r\n\r\nSee it.\r\n--b\r\n"
+                          b"Content-Type: application/pdf; name*=utf-8''%C3%9Cbersicht.pdf\r\n\r\n%PDF\r\n--b--\r\n")
+        self.wait_for_index()
+        ids = self.query({})
+        properties = ["from", "to", "subject", "messageId", "sentAt", "header:X-Mailer", "hasAttachment", "preview"]
+        listed = {one.pop("id"): one for one in self.client.call("Email/get", ids=ids, properties=properties)["list"]}
+        parsed = self.client.call("Email/parse", blobIds=ids, properties=properties)["parsed"]
+        self.assertGreater(len(parsed), len(HERONS) + 1)
+        self.assertEqual({key: listed[key] for key in parsed}, parsed)
+        self.assertEqual(set(self.query({"hasAttachment": True})), {key for key in ids if listed[key]["hasAttachment"]})
+        self.assertEqual([listed[key]["preview"] for key in self.query({"attachmentName": "ubersicht"})], ["See it."])
+
+    def test_a_page_of_a_mailbox_has_the_total_of_all_pages(self):
+        self.node.deliver(*(f"References: <one@example.net>\r\nSubject: Re: one\r\n\r\n{n}\r\n".encode() for n in range(3)))
+        inbox = {"inMailbox": self.client.call("Mailbox/query", filter={"role": "inbox"})["ids"][0]}
+        for collapses in False, True:
+            whole = self.query(inbox, collapseThreads=collapses)
+            for position, limit in (0, 0), (0, 2), (3, 2), (len(whole) - 1, 1), (len(whole) + 5, 1):
+                page = self.client.call("Email/query", filter=inbox, collapseThreads=collapses, calculateTotal=True,
+                                        position=position, limit=limit)
+                self.assertEqual((page["total"], page["ids"]), (len(whole), whole[position:position + limit]))
+
     def test_words_match_what_a_reader_sees(self):
         self.node.deliver(("From: Núñez <n@example.net>\r\nSubject: Łódź\r\nX-Mailer: qzx mailer\r\n"
                            "Content-Type: text/plain; charset=utf-8; name*=utf-8''r%C3%A9sum%C3%A9.txt\r\n\r\n"
