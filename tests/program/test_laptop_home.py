@@ -7,14 +7,16 @@ import os
 import pathlib
 import re
 import shutil
+import smtplib
 import subprocess
 import tempfile
 import unittest
 
-from case import ADA, CLIENT_S, PASSWORDS, message
+from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from node import program
 from nodes import Cluster, until
 from program.test_setup_laptop import invite
+from proxy import Proxy
 from support.dav import event
 from support.internet import Outside
 from support.systemd_host import new_machine
@@ -131,6 +133,22 @@ class InAHome(unittest.TestCase):
         self.home.run("stop")
         self.home.run("setup")
         self.assertEqual(["user" in json.load(post("me", cookie)) for cookie in (kept, ended)], [True, False])
+
+    def test_on_a_slow_line_mail_comes_and_goes_during_the_first_fetch(self):
+        self.north.deliver(*(message(f"old {n}", base64.encodebytes(os.urandom(700_000)).decode().replace("\n", "\r\n"))
+                             for n in range(8)))
+        line = self.enterContext(Proxy(self.north.peers_port))
+        line.rate, line.delay_s = 7000, 0.075
+        token = self.north.cli("cluster", "invite", "--user", ADA, "--address", f"127.0.0.1:{line.port}").stdout.strip()
+        said = self.home.run("setup", "--join", token, path=self.home.download)
+        until("it lists the mail", lambda: "old 7" in self.home.run("search", ADA, "subject:old", code=None))
+        with smtplib.SMTP("127.0.0.1", int(re.search(r"SMTP, 127.0.0.1, port (\d+)", said)[1]), timeout=CLIENT_S) as client:
+            client.login(ADA, PASSWORDS[ADA])
+            client.sendmail(ADA, [BOB], f"From: {ADA}\r\nTo: {BOB}\r\nSubject: from the train\r\n\r\nHello\r\n")
+        self.north.deliver(message("new", "urgent\r\n"))
+        until("Bob has the message", lambda: "from the train" in self.north.names(BOB).values())
+        until("the laptop has the new text", lambda: "new" in self.home.run("search", ADA, "body:urgent", code=None))
+        self.assertIn("state: synchronizing", self.home.run("laptop", "status", ADA))
 
     def test_another_download_replaces_the_program_unless_it_is_older(self):
         self.home.join(self.north)
