@@ -163,7 +163,7 @@ void call_query_many(struct call *c, const struct querying *q)
 	(void)json_object_set_new(c->out, "position", json_integer((json_int_t)begin));
 	(void)json_object_set_new(c->out, "ids", part);
 	if (call_flag(c, "calculateTotal", false))
-		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)(q->n + q->n_unlisted)));
+		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)q->n + (json_int_t)q->n_unlisted));
 }
 
 void call_query_changes(struct call *c, const struct querying *q, json_t *removed)

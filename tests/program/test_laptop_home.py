@@ -70,7 +70,8 @@ class Home:
         return json.loads(self.run("status", "--json", code=None))
 
     def files(self):
-        return {str(path.relative_to(self.folder)) for path in self.folder.rglob("*") if path.is_file() or "posthorn" in path.name}
+        return {str(path.relative_to(self.folder)) for path in self.folder.rglob("*")
+                if path.is_file() or "posthorn" in path.name}
 
 
 @unittest.skipUnless(os.geteuid() == 0, "needs root, to become another user")

@@ -16,10 +16,10 @@ import { Drill } from './cluster_drill.tsx';
 import { departureWarnings } from './cluster_move.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
 import { RouterEntries } from './cluster_router.tsx';
-import { JoinLaptop, JoinServer, type JoinToken } from './join_token.tsx';
 import { options, splitList, usePolling } from './commands.tsx';
 import { DataCheck } from './data_check.tsx';
 import { problemText } from './health.tsx';
+import { JoinLaptop, JoinServer, type JoinToken } from './join_token.tsx';
 import type { ClusterNode, ClusterStatus, Finding, PageProps } from './types.ts';
 
 const RELOAD_MS = 5000;

@@ -60,7 +60,9 @@ export function OwnLaptop({ user }: { user: string }): JSX.Element {
   return (
     <Section
       title={t('Offline laptop')}
-      lead={t('A Linux laptop can keep its own copy of your mail, calendars and contacts, so that they work without a network.')}
+      lead={t(
+        'A Linux laptop can keep its own copy of your mail, calendars and contacts, so that they work without a network.',
+      )}
     >
       <div class="actions">
         <ActionButton work={invite}>{t('Set up a laptop')}</ActionButton>
