@@ -14,7 +14,11 @@ add_project_arguments('-std=c23', language: 'c') # the meson of Debian 12 does n
 add_project_arguments(cc.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla', '-Wno-sign-conversion',
   '-Wno-missing-field-initializers', '-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection',
-  '-fno-strict-aliasing', '-D_GNU_SOURCE'), language: 'c')
+  '-mbranch-protection=standard', '-fno-strict-aliasing', '-D_GNU_SOURCE'), language: 'c')
+# Nodes of all architectures must compute the same from the same bytes, and on ARM a char is unsigned by default.
+if cc.get_define('__CHAR_UNSIGNED__') != ''
+  add_project_arguments('-fsigned-char', language: 'c')
+endif
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'), language: 'c')
 if get_option('b_sanitize') == 'none'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
